@@ -71,6 +71,10 @@ export const SCRIPTS: Readonly<Record<string, Script>> = {
         summary: 'the package, installed from a file and from git',
       },
       examples: { file: 'scripts/test_examples.ts', summary: 'the examples of tests with odradek/testing' },
+      protocol: {
+        file: 'scripts/search_protocol.ts',
+        summary: 'every state of the replication protocol, within bounds',
+      },
       systems: {
         file: 'scripts/systems/run.ts',
         summary: 'the package with npm, pnpm, Yarn, Wine and arm64',

@@ -30,6 +30,7 @@ const STEPS: readonly Step[] = [
   ),
   npm('simulation', 'sim -- --hours 24 --every-branch --jobs 2'),
   npm('mutants', 'sim -- --mutants --jobs 2'),
+  npm('protocol', 'suite -- protocol --large'),
   npm('file-sweep', 'sim -- --files --jobs 2'),
   { name: 'ci', command: ['.ci/run', '--long'] },
   npm('tier', 'suite -- tier'),

@@ -7,10 +7,14 @@ import { BUNDLING } from '../bundle_tests.ts';
 
 const inProject = (path: string) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 
-/** Bundles the simulator, with a bug if there is one. */
-export async function buildSimulator(outfile: string, mutant?: Mutant): Promise<void> {
+/** Bundles the simulator or another program, with a bug if there is one. */
+export async function buildSimulator(
+  outfile: string,
+  mutant?: Mutant,
+  entry = 'scripts/sim.ts',
+): Promise<void> {
   const plugins = [...(mutant === undefined ? [] : [withBug(mutant)]), ...BUNDLING.plugins];
-  await build({ ...BUNDLING, entryPoints: [inProject('scripts/sim.ts')], outfile, plugins });
+  await build({ ...BUNDLING, entryPoints: [inProject(entry)], outfile, plugins });
 }
 
 /** @returns a new folder in which bundles find their packages */

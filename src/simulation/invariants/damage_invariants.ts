@@ -3,7 +3,6 @@ import type { SimulatedDisk } from '../simulated_disk.ts';
 import { findDamage } from '../stored_batches.ts';
 import type { Coverage } from '../world/coverage.ts';
 import type { WorldNode } from '../world/world_node.ts';
-import { isCached } from './write_caching.ts';
 
 export const METADATA_DIRECTORY = '/data/__cluster_metadata-0';
 
@@ -28,19 +27,8 @@ export class DamageInvariants {
   }
 
   check(node: WorldNode, { services }: BrokerProcess): void {
-    for (const { count, path, problem } of this.#flipped.has(node)
-      ? []
-      : services!.directories.damagedFiles) {
-      const forgotten = [...node.cachedPartitions].filter(
-        ([, topic]) => !isCached(topic, services!.metadata.image),
-      );
-      const isExplained =
-        problem.endsWith('the page cache') &&
-        count <= forgotten.length &&
-        forgotten.some(([folder]) => path.endsWith(`/${folder}`));
-      if (isExplained) this.#coverage.exempts('forgotten write caching');
-      else this.#fail(`${node.name} takes ${path} for damaged: ${problem}`);
-    }
+    const [file] = this.#flipped.has(node) ? [] : services!.directories.damagedFiles;
+    if (file !== undefined) this.#fail(`${node.name} takes ${file.path} for damaged: ${file.problem}`);
   }
 
   opened({ disk, name }: WorldNode, process: BrokerProcess): void {

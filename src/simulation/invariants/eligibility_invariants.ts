@@ -1,3 +1,4 @@
+import { isActive } from '../../metadata/image/broker_registration.ts';
 import type { MetadataDelta } from '../../metadata/image/metadata_delta.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import {
@@ -10,7 +11,7 @@ import type { BrokerProcess } from '../broker_process.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { giveUp, type Ledgers } from './ledger.ts';
-import { isCached } from './write_caching.ts';
+import { allowsUncleanElections, isCached } from './write_caching.ts';
 
 /**
  * Every replica that may become the leader, because the metadata has it as in sync or eligible (KIP-966), has all
@@ -51,8 +52,15 @@ export class EligibilityInvariants {
       // The leader may be gone again, if the node got several changes at once.
       const wasUnclean = delta.topics.get(topicId)?.uncleanElections.includes(index) === true;
       if ((wasUnclean || isUncleanElection(before, after)) && isCached(topicName, image)) {
-        this.#world.coverage.exempts('write caching');
-        giveUp(this.#ledgers.of(topicId, index, `${topicName}-${index}`), after.leaderEpoch);
+        const ledger = this.#ledgers.of(topicId, index, `${topicName}-${index}`);
+        const isOffered = after.replicas.some(
+          id =>
+            isActive(image.cluster.brokers.get(id)) && (ledger.durable.get(id) ?? 0n) >= ledger.committedEnd,
+        );
+        if (!isOffered || allowsUncleanElections(topicName, image)) {
+          this.#world.coverage.exempts('write caching');
+          giveUp(ledger, after.leaderEpoch);
+        }
       }
       for (const id of candidates(after)) this.#check(image, id, { topicId, index });
     }

@@ -88,7 +88,7 @@ export class Invariants {
           if (after !== undefined) {
             const { leaderEpoch } = after;
             this.#partitions.epochLearned(topicId, index, { name: `${topicName}-${index}`, leaderEpoch });
-            if (isCached(topicName, image)) node.cachedPartitions.set(`${topicName}-${index}`, topicName);
+            if (isCached(topicName, image)) node.cachedPartitions.add(`${topicName}-${index}`);
           }
           const isReplica = after?.replicas.some(id => id === node.id) === true;
           if (!isReplica) this.#partitions.removed(node, topicId, index);

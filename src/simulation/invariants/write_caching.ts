@@ -8,3 +8,10 @@ import { ConfigResourceType } from '../../settings/config_resource.ts';
 export function isCached(topic: string, { configs }: MetadataImage): boolean {
   return configs.of({ type: ConfigResourceType.TOPIC, name: topic }).get('write.caching') === 'true';
 }
+
+export function allowsUncleanElections(topic: string, { configs }: MetadataImage): boolean {
+  return (
+    configs.of({ type: ConfigResourceType.TOPIC, name: topic }).get('unclean.leader.election.enable') ===
+    'true'
+  );
+}

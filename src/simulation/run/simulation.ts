@@ -6,6 +6,8 @@ import type { Failure } from '../../model/failure.ts';
 import type { BrokerProcess } from '../broker_process.ts';
 import { Disaster } from '../disaster/disaster.ts';
 import { FaultInjector } from '../faults/fault_injector.ts';
+import { LOSSES } from '../faults/fault_kinds.ts';
+import { acceptLostCaches } from '../faults/last_copy.ts';
 import { beginOutage } from '../faults/outages.ts';
 import { SickMachines } from '../faults/sick_machines.ts';
 import { Canary, type CanaryInvariant } from '../invariants/canary.ts';
@@ -190,7 +192,13 @@ export class Simulation {
     const { onHistory } = this.#options;
     const random = this.#random.fork();
     const brokerCount = world.brokers.length;
-    let topics = workloadTopics(brokerCount, random);
+    const { faults, scenarios } = this.plan;
+    // Otherwise a partition would wait for a disk that never comes back.
+    const isUnclean =
+      this.#options.profile.plot !== undefined ||
+      LOSSES.some(kind => (faults.weights[kind] ?? 0) > 0) ||
+      scenarios.some(name => name === 'anytime' || name === 'rebuild');
+    let topics = workloadTopics(brokerCount, random, { isUnclean });
     for (const scenario of this.#planned) topics = scenario.topics?.(topics, brokerCount, random) ?? topics;
     return new Workload({
       world,
@@ -279,6 +287,7 @@ export class Simulation {
     );
     await this.#step('the scenarios are checked', SETTLE_MS, each => each.check?.());
     const checked = await this.#readBack();
+    await settle(world, 'the losses of page caches are accepted', SETTLE_MS, acceptLostCaches(world));
     await demandReports(world, world.nodes, showsNoFault);
     if (plot?.kind === 'outage') await demandCalm(world);
     return this.#report(checked, sicknesses);

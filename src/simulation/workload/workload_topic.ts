@@ -30,8 +30,13 @@ const TINY_SEGMENTS = { 'internal.segment.bytes': '2048', 'index.interval.bytes'
  * a power failure of all replicas nothing is promised, so `cached` has no readers, but its replicas have to obey the
  * same invariants. It has fewer replicas than there are brokers (if there are more than two), so that reassignments
  * move them.
+ * @param isUnclean whether `cached` allows unclean elections. Without them it keeps all records that a running replica has
  */
-export function workloadTopics(brokerCount: number, random: SeededRandom): readonly WorkloadTopic[] {
+export function workloadTopics(
+  brokerCount: number,
+  random: SeededRandom,
+  { isUnclean }: { readonly isUnclean: boolean },
+): readonly WorkloadTopic[] {
   const replicationFactor = Math.min(3, brokerCount);
   const minIsr = Math.min(2, replicationFactor);
   return [
@@ -63,7 +68,7 @@ export function workloadTopics(brokerCount: number, random: SeededRandom): reado
       configs: {
         'min.insync.replicas': String(minIsr),
         'write.caching': 'true',
-        'unclean.leader.election.enable': 'true',
+        'unclean.leader.election.enable': String(isUnclean),
         ...TINY_SEGMENTS,
       },
       acks: -1,

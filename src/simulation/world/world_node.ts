@@ -64,8 +64,8 @@ export class WorldNode {
   endedAfterErrors = false;
   /** The quorum node of the last process, which may be dead. */
   lastQuorum: KraftNode | undefined;
-  /** The topics of the partitions that this node has seen with write caching, by the partitions' names. */
-  readonly cachedPartitions = new Map<string, string>();
+  /** The names of the partitions that this node has seen with write caching. */
+  readonly cachedPartitions = new Set<string>();
   /** Number of disks that this machine has had. */
   diskCount = 0;
   /** The partitions whose last in-sync replica an operator has given up with this machine's disk. */

@@ -162,7 +162,7 @@ test('the share coordinator may prune up to its last snapshot', async context =>
     world,
     random: world.random.fork(),
     machines: [machine],
-    topic: { ...workloadTopics(1, world.random)[0]!, partitions: 1 },
+    topic: { ...workloadTopics(1, world.random, { isUnclean: true })[0]!, partitions: 1 },
     endOffset: () => 10n,
   });
   await world.time.run(shares.prepare());
