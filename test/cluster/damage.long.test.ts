@@ -18,6 +18,8 @@ const METADATA = '/data/__cluster_metadata-0';
 const SEGMENT = '00000000000000000000.log';
 const RECORDS = `/data/orders-0/${SEGMENT}`;
 const SNAPSHOTS = ['metadata.log.max.record.bytes.between.snapshots=300'];
+/** For damage to records that the journal would have: its replay would undo the damage before a repair could. */
+const NO_JOURNAL = ['log.journal.bytes=0'];
 
 const partitionOf = ({ services }: Machine) =>
   ok(services!.replicas.partition('orders', asPartitionIndex(0)));
@@ -38,8 +40,7 @@ async function append(
 }
 
 async function filled(nodes: number, settings: string[] = [], configs = {}): Promise<ClusterWorld> {
-  // A replay of the journal would undo the damage to new records before a repair could.
-  const world = new ClusterWorld({ combined: nodes, settings: ['log.journal.bytes=0', ...settings] });
+  const world = new ClusterWorld({ combined: nodes, settings });
   await world.start();
   for (const name of ['early', 'orders']) await world.createTopic(1, name, { replicas: nodes, configs });
   await world.time.advance(500);
@@ -351,13 +352,21 @@ test('a repair leaves no transaction open that began below the log start, and wh
  * Deletes the key at offset 2 with a tombstone at 6. Only the given nodes compact, until the tombstone
  * has expired. Then a text is damaged at node 3.
  */
-async function damageAfterExpiry(compacting: number[], text: string): Promise<ClusterWorld> {
+async function damageAfterExpiry(
+  compacting: number[],
+  text: string,
+  settings: string[] = [],
+): Promise<ClusterWorld> {
   const configs = {
     'cleanup.policy': 'compact',
     'min.cleanable.dirty.ratio': '0',
     'delete.retention.ms': '0',
   };
-  const world = await filled(3, ['log.cleaner.backoff.ms=200', 'log.initial.task.delay.ms=0'], configs);
+  const world = await filled(
+    3,
+    ['log.cleaner.backoff.ms=200', 'log.initial.task.delay.ms=0', ...settings],
+    configs,
+  );
   const logs = compacting.map(id => partitionOf(world.machine(id)).log!);
   await produce(world, 'value-5');
   await append(world, buildBatch([{ timestamp: NOW, key: Buffer.from('value-2'), value: null }]).buffer);
@@ -410,7 +419,7 @@ for (const [lossy, offsets] of [
 }
 
 test('a repair that does not get a tombstone back removes the deleted value', async () => {
-  const world = await damageAfterExpiry([1, 2], 'value-2');
+  const world = await damageAfterExpiry([1, 2], 'value-2', NO_JOURNAL);
   const log = await repaired(world, world.machine(3));
   assert.deepEqual(await served(world, log), [0, 1, 3, 4, 5, 7, 8, 9, 10]);
   assert.equal(log.expiry.endOffset, 7n);
@@ -437,7 +446,7 @@ for (const [type, bytes, isRunning, expected] of [
   ['COMMIT', [66, 69], true, []],
 ] as const) {
   test(`the only copy of a marker decides one transaction: ${type}, bytes ${bytes}, found by ${isRunning ? 'the scrub' : 'a recovery'}`, async () => {
-    const world = await filled(1);
+    const world = await filled(1, isRunning ? [] : NO_JOURNAL);
     const node = world.machine(1);
     const markers = [markerOf(type, 1n), markerOf('COMMIT', 1n)].map(bytes => new RecordBatch(bytes));
     for (const [sequence, marker] of markers.entries()) {
