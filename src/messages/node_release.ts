@@ -3,8 +3,8 @@ import { array, string, struct } from '../protocol/schema.ts';
 export const RELEASE_TAG = 10_080;
 
 /**
- * Odradek's own field in the registrations of brokers and controllers: the node's version, and the names of its
- * capabilities. The version is empty if the field is absent, as with Kafka and older releases.
+ * Odradek's own field in the registrations of brokers and controllers: the node's version, and the names that show
+ * its level. The version is empty if the field is absent, as with Kafka and older releases.
  */
 export const NODE_RELEASE = struct(
   '0+',

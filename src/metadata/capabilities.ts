@@ -1,4 +1,4 @@
-import { CAPABILITY_TITLES, type Capability, titleOf } from '../model/capability.ts';
+import { CAPABILITIES, type Capability, Level, titleOf } from '../model/capability.ts';
 import type { NodeId } from '../model/ids.ts';
 import { VERSION } from '../model/version.ts';
 import { configuredDefaults } from '../settings/broker_defaults.ts';
@@ -9,39 +9,64 @@ import type { ClusterImage } from './image/cluster_image.ts';
 import type { NodeRelease } from './image/node_release.ts';
 
 /*
- * Capabilities are things that not every release can do. A feature asks `findIncapableNode` before the cluster begins
- * to use it. Unlike Kafka's feature levels, capabilities are never finalized, so a rollback stays possible: the older
- * process registers without the capability, and the answer changes back.
- *
- * A node lists its capabilities in its registration (`node_releases.ts`). The list is missing for Kafka, for older
- * releases, and for a while after an older controller has dropped it. Then the answer follows from the node's supported
- * feature levels, which every controller and snapshot keeps.
+ * A node's capabilities follow from the level of its release. A feature asks `findIncapableNode` before the cluster begins
+ * to use it. Unlike Kafka's feature levels, these levels are never finalized, so a rollback stays possible: the older
+ * process registers again, and the answer changes back.
  */
 
 export type CapableNode = Pick<BrokerRegistration, 'features' | 'release'> & {
   readonly lacksTransactions?: boolean;
 };
 
-/** The capabilities that a node without a list may have. It lacks the others, which Kafka lacks too. */
-const IMPLIED: Partial<Record<Capability, (node: CapableNode) => boolean>> = {
-  transactions: node => !isFirstRelease(node),
-  'share.groups': node => !isFirstRelease(node) && highestLevel(node, 'share.version') >= 1,
-  'case.sensitive.disks': () => true,
-  'tiered.storage': isKafka,
+/** The registered name that shows each level, newest first. A node also registers those of all earlier releases. */
+const LEVEL_NAMES = [
+  { level: Level.v0_4, name: 'release.0.4' },
+  { level: Level.v0_3, name: 'schema.registry' },
+  { level: Level.v0_2, name: 'backup' },
+] as const;
+
+/** The only registered name that does not follow from the release. */
+const CASE_SENSITIVE = 'case.sensitive.disks';
+
+/** The version in a {@link kafkaRelease}. */
+const KAFKA = 'Kafka';
+
+/** The highest metadata.version of Odradek's first release: 4.4-IV2. */
+const FIRST_RELEASE_METADATA_VERSION = 33;
+
+/** What this node registers. Never remove a name: 0.2.0 and 0.3.0 look for one for each feature. */
+export const OWN_RELEASE: NodeRelease = {
+  version: VERSION,
+  capabilities: [
+    'transactions',
+    'health.reports',
+    'share.groups',
+    CASE_SENSITIVE,
+    'backup',
+    'backup.repairs',
+    'demotion',
+    'imports',
+    'imports.boundaries',
+    'mirror.progress',
+    'mirror.share.groups',
+    'objections',
+    'schema.registry',
+    'tier.snapshots',
+    'tiered.storage',
+    'trash',
+    'trash.supplements',
+    'release.0.4',
+  ],
 };
 
-/** The version and capabilities that this node registers. */
-export const OWN_RELEASE: NodeRelease = { version: VERSION, capabilities: Object.keys(CAPABILITY_TITLES) };
-
-/** The release that this broker registers: one capability depends on its disks. */
+/** The release that this broker registers, with the facts of its disks and configuration. */
 export function brokerRelease(
   node: DynamicSettings,
   { ignoresCase }: { readonly ignoresCase: boolean },
 ): NodeRelease {
-  const lacking: Capability = 'case.sensitive.disks';
   return {
     version: VERSION,
-    capabilities: OWN_RELEASE.capabilities.filter(name => !ignoresCase || name !== lacking),
+    capabilities: OWN_RELEASE.capabilities.filter(name => !ignoresCase || name !== CASE_SENSITIVE),
     topicDefaults: Array.from(configuredDefaults(node), ([name, value]) => ({ name, value })),
   };
 }
@@ -80,7 +105,7 @@ export function hearsObjections(cluster: ClusterImage): boolean {
 
 /** Whether the broker tells the controller where its logs end, when it is asked. */
 export function reportsLogEnds(broker: CapableNode | undefined): boolean {
-  return broker !== undefined && !isKafka(broker) && !isFirstRelease(broker);
+  return broker !== undefined && hasCapability(broker, 'log.ends');
 }
 
 /** The features that the cluster does without because of this node. */
@@ -98,50 +123,44 @@ export function featuresHeldBack(node: CapableNode): string[] {
 }
 
 export function hasCapability(node: CapableNode, capability: Capability): boolean {
-  return node.release?.capabilities.includes(capability) ?? IMPLIED[capability]?.(node) ?? false;
+  const level = levelOf(node);
+  if (level !== Level.kafka) return level >= CAPABILITIES[capability].level;
+  if (capability === 'share.groups') return highestSupported(node, 'share.version') >= 1;
+  return capability === 'transactions' || capability === 'tiered.storage';
 }
 
-/** The highest metadata.version of Odradek's first release: 4.4-IV2. */
-const FIRST_RELEASE_METADATA_VERSION = 33;
-
-/** The version in a {@link kafkaRelease}. */
-const KAFKA = 'Kafka';
+/** Whether the broker has reported a disk that ignores letter case. */
+export function ignoresLetterCase({ release }: CapableNode): boolean {
+  return release?.capabilities.includes(CASE_SENSITIVE) === false;
+}
 
 /**
- * Only Kafka before 4.4 has so low a metadata.version. A later one counts as the second release, which has the same feature
- * levels, unless the controller has given it a {@link kafkaRelease}.
+ * The level that a registration shows. It has no names for Kafka, for 0.1.0, and for a while after an older controller has
+ * dropped them (`node_releases.ts`). Then the supported feature levels decide, which every controller and snapshot keeps.
  */
-export function isKafka(node: CapableNode): boolean {
-  return (
-    node.release?.version === KAFKA ||
-    highestLevel(node, METADATA_VERSION_FEATURE) < FIRST_RELEASE_METADATA_VERSION
-  );
+export function levelOf(node: CapableNode): Level {
+  const named = LEVEL_NAMES.find(({ name }) => node.release?.capabilities.includes(name));
+  if (named !== undefined) return named.level;
+  if (node.lacksTransactions === true) return Level.firstRelease;
+  const metadataVersion = highestSupported(node, METADATA_VERSION_FEATURE);
+  if (node.release?.version === KAFKA || metadataVersion < FIRST_RELEASE_METADATA_VERSION) return Level.kafka;
+  // Kafka and later releases with that metadata.version support share.version 2.
+  const isFirst =
+    metadataVersion === FIRST_RELEASE_METADATA_VERSION && highestSupported(node, 'share.version') === 1;
+  return isFirst ? Level.firstRelease : Level.v0_1;
 }
 
 /**
- * The release that stands for a broker whose requests have none of Odradek's fields.
+ * The release that stands for a broker whose requests have none of Odradek's fields. Without it, Kafka 4.4 would count as
+ * 0.1.0, which has the same feature levels.
  * @returns null if its feature levels tell what it runs
  */
 export function kafkaRelease({ features }: Pick<CapableNode, 'features'>): NodeRelease | null {
-  const unnamed = { features, release: null };
-  if (isKafka(unnamed) || isFirstRelease(unnamed)) return null;
-  const named = { features, release: { version: KAFKA, capabilities: [] } };
-  const capabilities = Object.entries(IMPLIED).flatMap(([name, has]) => (has(named) ? [name] : []));
-  return { version: KAFKA, capabilities };
+  if (levelOf({ features, release: null }) !== Level.v0_1) return null;
+  const shares = highestSupported({ features }, 'share.version') >= 1 ? ['share.groups'] : [];
+  return { version: KAFKA, capabilities: ['transactions', ...shares, CASE_SENSITIVE, 'tiered.storage'] };
 }
 
-/**
- * The first release claims feature levels that it does not implement. Their combination identifies it: Kafka and later
- * releases with that metadata.version support share.version 2.
- */
-function isFirstRelease(node: CapableNode): boolean {
-  if (node.lacksTransactions === true) return true;
-  return (
-    highestLevel(node, METADATA_VERSION_FEATURE) === FIRST_RELEASE_METADATA_VERSION &&
-    highestLevel(node, 'share.version') === 1
-  );
-}
-
-function highestLevel({ features }: CapableNode, feature: string): number {
+function highestSupported({ features }: Pick<CapableNode, 'features'>, feature: string): number {
   return features.get(feature)?.highest ?? 0;
 }

@@ -4,14 +4,17 @@ import { ControllerRegistrationRequest } from '../../src/messages/70_controller_
 import {
   findIncapableNode,
   hasCapability,
+  ignoresLetterCase,
+  levelOf,
   OWN_RELEASE,
   reportsLogEnds,
 } from '../../src/metadata/capabilities.ts';
+import { CAPABILITIES, type Capability, Level } from '../../src/model/capability.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { asNodeId } from '../../src/model/ids.ts';
 import { type BrokerOptions, Harness, request } from './harness.ts';
-import { RELEASES } from './releases.ts';
+import { RELEASE_0_2, RELEASE_0_3, RELEASES } from './releases.ts';
 
 const CURRENT = RELEASES['this release'];
 
@@ -70,12 +73,56 @@ for (const [name, expected] of [
   });
 }
 
-test('a registered list decides, and keeps the names of later releases', async () => {
+const ALL = Object.keys(CAPABILITIES) as Capability[];
+const OF_KAFKA = ['transactions', 'share.groups', 'tiered.storage'];
+const withoutDisks = (names: readonly string[]) => names.filter(name => name !== 'case.sensitive.disks');
+
+for (const [name, level, expected] of [
+  ['Kafka 4.3', Level.kafka, OF_KAFKA],
+  ['Kafka 4.4', Level.kafka, OF_KAFKA],
+  ['the first release', Level.firstRelease, []],
+  ['the second release', Level.v0_1, ['log.ends', 'transactions', 'share.groups']],
+  ['0.2.0', Level.v0_2, ['log.ends', ...withoutDisks(RELEASE_0_2.capabilities)]],
+  ['0.3.0', Level.v0_3, ['log.ends', ...withoutDisks(RELEASE_0_3.capabilities)]],
+  ['this release', Math.max(...Object.values(Level)), ALL],
+] as const) {
+  test(`a broker of ${name} has its level, and exactly its capabilities`, async () => {
+    const harness = await new Harness().lead();
+    await harness.register(1, RELEASES[name]);
+    const broker = harness.broker(1);
+    assert.equal(levelOf(broker), level);
+    assert.deepEqual(new Set(ALL.filter(each => hasCapability(broker, each))), new Set(expected));
+    assert.equal(ignoresLetterCase(broker), false);
+  });
+}
+
+test('older releases find the names that they read, for this release and for Kafka', async () => {
+  assert.deepEqual(OWN_RELEASE.capabilities, [...RELEASE_0_3.capabilities, 'release.0.4']);
   const harness = await new Harness().lead();
-  const release = { version: '9.0.0', capabilities: ['transactions', 'later'] };
+  await harness.register(1, RELEASES['Kafka 4.4']);
+  assert.deepEqual(harness.broker(1).release, {
+    version: 'Kafka',
+    capabilities: ['transactions', 'share.groups', 'case.sensitive.disks', 'tiered.storage'],
+  });
+});
+
+test('a disk that ignores letter case does not change the level', () => {
+  for (const release of [RELEASE_0_2, RELEASE_0_3, OWN_RELEASE]) {
+    const node = {
+      features: new Map(),
+      release: { ...release, capabilities: withoutDisks(release.capabilities) },
+    };
+    assert.equal(ignoresLetterCase(node), true);
+    assert.equal(levelOf(node), levelOf({ ...node, release }));
+  }
+});
+
+test('a later release has all capabilities, and keeps its names', async () => {
+  const harness = await new Harness().lead();
+  const release = { version: '9.0.0', capabilities: [...OWN_RELEASE.capabilities, 'release.9.0'] };
   await harness.start([1], { release });
   assert.deepEqual(harness.broker(1).release, release);
-  assert.equal(hasCapability(harness.broker(1), 'share.groups'), false);
+  assert.ok(ALL.every(each => hasCapability(harness.broker(1), each)));
 });
 
 test('all nodes include fenced brokers, controllers and voters that have not registered', async () => {

@@ -11,7 +11,6 @@ import { ProducerState } from '../../src/log/producers/producer_state.ts';
 import { OffsetForLeaderEpoch } from '../../src/messages/23_offset_for_leader_epoch.ts';
 import { WriteTxnMarkers } from '../../src/messages/27_write_txn_markers.ts';
 import { AlterConfigs } from '../../src/messages/33_alter_configs.ts';
-import { OWN_RELEASE } from '../../src/metadata/capabilities.ts';
 import { importOf } from '../../src/metadata/topic_import.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
@@ -25,6 +24,7 @@ import {
 import { buildBatch } from '../../src/records/build_batch.ts';
 import { isImportSeal } from '../../src/records/import_seal.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
+import { RELEASE_0_2 } from '../controller/releases.ts';
 import { numbered, ok, TrashWorld } from '../trash/trash_world.ts';
 
 const TOPIC = { topic: 'orders', owner: 'mirror:east' };
@@ -218,8 +218,7 @@ test('a log gets one control record while a node needs it, however often it is s
   ok(await append([batch(0)]));
   const { cluster } = world.machine(1).services!.metadata.image;
   for (const broker of cluster.brokers.values()) {
-    const capabilities = OWN_RELEASE.capabilities.filter(name => name !== 'imports.boundaries');
-    Object.assign(broker, { release: { ...broker.release, capabilities } });
+    Object.assign(broker, { release: { ...broker.release, ...RELEASE_0_2 } });
   }
   await seal();
   await world.until(() => leader().log!.endOffset === 2n);

@@ -6,9 +6,9 @@ import { deleteRecords } from '../../src/client/admin/records.ts';
 import { addPartitions, createTopics } from '../../src/client/admin/topics.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { TransactionalProducer } from '../../src/client/transaction/transactional_producer.ts';
-import { OWN_RELEASE } from '../../src/metadata/capabilities.ts';
 import { summarize } from '../../src/mirror/sync/store_progress.ts';
 import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
+import { RELEASE_0_2 } from '../controller/releases.ts';
 import { first, ok, SOURCE, TARGET, TwoClusters } from './two_clusters.ts';
 
 const trim = async (both: TwoClusters, offset: bigint) =>
@@ -277,8 +277,7 @@ test('a copy stops compacting as soon as its source does, however many topics th
 test('a broker refuses exclusions while another node would ignore them', async () => {
   const both = await TwoClusters.start();
   for (const broker of both.world.machine(TARGET).services!.metadata.image.cluster.brokers.values()) {
-    const capabilities = OWN_RELEASE.capabilities.filter(name => name !== 'mirror.progress');
-    Object.assign(broker, { release: { ...broker.release, capabilities } });
+    Object.assign(broker, { release: { ...broker.release, ...RELEASE_0_2 } });
   }
   assert.match(String(await both.call('create', { excludePattern: 'audit' })), /upgrade it first/);
 });

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { asNodeId, asPartitionIndex } from '../../src/model/ids.ts';
 import { REMOTE_METADATA_TOPIC } from '../../src/model/topic_name.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
+import { RELEASE_0_2 } from '../controller/releases.ts';
 import { numbered, ok } from '../trash/trash_world.ts';
 import { TIERED, TierWorld } from './tier_world.ts';
 
@@ -98,8 +99,7 @@ test('the catalog stays whole while a broker of an older release is registered',
     .services!;
   const older = () => metadata.image.cluster.brokers.get(asNodeId(4))!;
   const release = older().release!;
-  const capabilities = release.capabilities.filter(name => name !== 'tier.snapshots');
-  Object.assign(older(), { release: { ...release, capabilities } });
+  Object.assign(older(), { release: { ...release, ...RELEASE_0_2 } });
   await churn(world, 6);
   assert.equal(leaderOf(world).log!.logStartOffset, 0n);
   assert.ok(lengthOf(world) > BOUND);

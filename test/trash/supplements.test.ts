@@ -5,7 +5,6 @@ import { Producer } from '../../src/client/producer/producer.ts';
 import { BrokerRegistration } from '../../src/messages/62_broker_registration.ts';
 import type { TrashRequest } from '../../src/messages/trash/trash_calls.ts';
 import { TrashEntryValue } from '../../src/messages/trash/trash_entry.ts';
-import { OWN_RELEASE } from '../../src/metadata/capabilities.ts';
 import { ConfigsImage } from '../../src/metadata/image/configs_image.ts';
 import type { MetadataRecord } from '../../src/metadata/metadata_record.ts';
 import { asNodeId, asOffset, asPartitionIndex } from '../../src/model/ids.ts';
@@ -15,6 +14,7 @@ import { TRASH_CALLS } from '../../src/peers/calls/trash_calls.ts';
 import { decodeChecked } from '../../src/records/checked_message.ts';
 import { ClusterTrash } from '../../src/trash/cluster_trash.ts';
 import type { TrashParts } from '../../src/trash/trash_parts.ts';
+import { RELEASE_0_2 } from '../controller/releases.ts';
 import { CONTROLLER_PORT } from '../support/cluster_world.ts';
 import { numbered, ok, TrashWorld } from './trash_world.ts';
 
@@ -134,7 +134,6 @@ test('entries are written whole while a node does not know supplements', async (
   await trim(7);
   assert.equal(stored().length, 2);
   const [before] = image().configs.trash.entries;
-  const capabilities = OWN_RELEASE.capabilities.filter(name => name !== 'trash.supplements');
   const registration = {
     brokerId: 9,
     clusterId: world.machine(1).services!.clusterId,
@@ -150,7 +149,7 @@ test('entries are written whole while a node does not know supplements', async (
     ),
     rack: null,
     logDirs: [randomUuid(world.random)],
-    release: { ...OWN_RELEASE, capabilities },
+    release: RELEASE_0_2,
   };
   assert.equal(
     (await world.ask(1, BrokerRegistration, registration, { port: CONTROLLER_PORT })).errorCode,

@@ -1,10 +1,10 @@
-import { type CapableNode, hasCapability, isKafka, OWN_RELEASE } from '../../metadata/capabilities.ts';
+import { type CapableNode, hasCapability, levelOf, OWN_RELEASE } from '../../metadata/capabilities.ts';
 import type { BrokerRegistration } from '../../metadata/image/broker_registration.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { releaseFromRecord, releaseToRecord } from '../../metadata/image/node_release.ts';
 import { findTieredTopic } from '../../metadata/tiered_topics.ts';
 import { importOf } from '../../metadata/topic_import.ts';
-import { type Capability, titleOf } from '../../model/capability.ts';
+import { type Capability, Level, titleOf } from '../../model/capability.ts';
 import { TRANSACTION_STATE_TOPIC } from '../../model/topic_name.ts';
 import type { VoterReleases } from '../../raft/older_voters.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
@@ -90,7 +90,7 @@ export function voterReleases(image: () => MetadataImage): VoterReleases {
         : undefined,
     whyTooOld: (id, announced) => {
       const controller = image().cluster.controllers.get(id);
-      if (controller === undefined || isKafka(controller)) return undefined;
+      if (controller === undefined || levelOf(controller) === Level.kafka) return undefined;
       const release = (announced && releaseFromRecord(announced)) ?? controller.release;
       return findLack(image(), { ...controller, release }, LEADER_REQUIREMENTS);
     },

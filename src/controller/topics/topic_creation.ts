@@ -1,5 +1,5 @@
 import type { CreateTopicsRequest, CreateTopicsResponse } from '../../messages/19_create_topics.ts';
-import { hasCapability } from '../../metadata/capabilities.ts';
+import { ignoresLetterCase } from '../../metadata/capabilities.ts';
 import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import { collisionForm } from '../../metadata/image/topics_image.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
@@ -131,9 +131,7 @@ function checkLetterCase(
   const isReserved = isInternalTopic(lower) || lower === CLUSTER_METADATA_TOPIC;
   const other = isReserved ? lower : (image.topics.caseVariantsOf(name)[0] ?? created.get(lower));
   if (other === undefined || other === name) return undefined;
-  const broker = [...image.cluster.brokers.values()].find(
-    each => !hasCapability(each, 'case.sensitive.disks'),
-  );
+  const broker = [...image.cluster.brokers.values()].find(ignoresLetterCase);
   if (broker === undefined) return undefined;
   return new Failure(
     Errors.INVALID_TOPIC_EXCEPTION,
