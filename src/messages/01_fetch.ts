@@ -13,6 +13,7 @@ import {
   struct,
   uuid,
 } from '../protocol/schema.ts';
+import { OwnTag } from './own_tags.ts';
 
 /*
  * Reads record batches from partitions, for consumers, followers and observers of the quorum. Fetch sessions since
@@ -20,11 +21,8 @@ import {
  * replica epochs since 15 (KIP-903).
  */
 
-/** A high number, because Kafka numbers its own tags from 0. */
-const EXPIRED_TAG = 10_090;
-const HAS_TIER_TAG = 10_375;
 /** Tells quorums with the same cluster id apart (raft/founding_mark.ts). */
-const FOUNDING_ID = { nullable: '12+', default: null, ignorable: true, tag: 10_350 } as const;
+const FOUNDING_ID = { nullable: '12+', default: null, ignorable: true, tag: OwnTag.foundingId } as const;
 
 export const FetchRequest = message(
   { name: 'FetchRequest', key: 1, versions: '4-18', flexible: '12+' },
@@ -67,7 +65,7 @@ export const FetchRequest = message(
     rackId: string('11+', { default: '', ignorable: true }),
     foundingId: string('12+', FOUNDING_ID),
     /** Odradek's own field: a replica that takes over the start of a compacted log reads as a consumer, but needs `expired`. */
-    isAdopting: bool('12+', { default: false, ignorable: true, tag: EXPIRED_TAG }),
+    isAdopting: bool('12+', { default: false, ignorable: true, tag: OwnTag.expired }),
   },
 );
 export type FetchRequest = MessageOf<typeof FetchRequest>;
@@ -115,7 +113,7 @@ export const FetchResponse = message(
         expired: struct(
           '12+',
           { endOffset: int64('12+', { default: -1n }), count: int32('12+', { default: -1 }) },
-          { tag: EXPIRED_TAG, ignorable: true },
+          { tag: OwnTag.expired, ignorable: true },
         ),
         abortedTransactions: array(
           '4+',
@@ -141,7 +139,7 @@ export const FetchResponse = message(
     ),
     foundingId: string('12+', FOUNDING_ID),
     /** Odradek's own field, for followers: the leader has tiered storage, even if its registration does not say so. */
-    hasTier: bool('12+', { default: false, ignorable: true, tag: HAS_TIER_TAG }),
+    hasTier: bool('12+', { default: false, ignorable: true, tag: OwnTag.hasTier }),
   },
 );
 export type FetchResponse = MessageOf<typeof FetchResponse>;

@@ -9,6 +9,7 @@ import {
   message,
   string,
 } from '../protocol/schema.ts';
+import { OwnTag } from './own_tags.ts';
 
 /* Looks up offsets by timestamp. These timestamps ask for special offsets. */
 export const LATEST_TIMESTAMP = -1n;
@@ -17,8 +18,6 @@ export const MAX_TIMESTAMP = -3n;
 export const EARLIEST_LOCAL_TIMESTAMP = -4n;
 export const LATEST_TIERED_TIMESTAMP = -5n;
 export const EARLIEST_PENDING_UPLOAD_TIMESTAMP = -6n;
-
-const SHARE_GROUP_TAG = 10_060;
 
 export const ListOffsetsRequest = message(
   { name: 'ListOffsetsRequest', key: 2, versions: '1-11', flexible: '6+' },
@@ -35,7 +34,7 @@ export const ListOffsetsRequest = message(
     }),
     timeoutMs: int32('10+', { ignorable: true }),
     /** Odradek's own field: the share group whose deliveries the response should count. */
-    shareGroup: string('6+', { default: '', ignorable: true, tag: SHARE_GROUP_TAG }),
+    shareGroup: string('6+', { default: '', ignorable: true, tag: OwnTag.shareGroup }),
   },
 );
 export type ListOffsetsRequest = MessageOf<typeof ListOffsetsRequest>;
@@ -61,7 +60,7 @@ export const ListOffsetsResponse = message(
             mostDeliveries: int32('6+'),
             exhausted: int32('6+'),
           },
-          { ignorable: true, tag: SHARE_GROUP_TAG },
+          { ignorable: true, tag: OwnTag.shareGroup },
         ),
       }),
     }),

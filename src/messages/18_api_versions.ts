@@ -11,14 +11,9 @@ import {
   struct,
   uuid,
 } from '../protocol/schema.ts';
+import { OwnTag } from './own_tags.ts';
 
 /* Lists the APIs and versions that a node serves (KIP-35), and its features (KIP-584). */
-
-/** A high number, because Kafka numbers its own tags from 0. Its nodes ignore fields with unknown tags. */
-const PROCESS_TAG = 10_010;
-const TIME_TAG = 10_140;
-const COMMITTED_TAG = 10_141;
-const FORMER_IDS_TAG = 10_220;
 
 export const ApiVersionsRequest = message(
   { name: 'ApiVersionsRequest', key: 18, versions: '0-5', flexible: '3+' },
@@ -28,11 +23,11 @@ export const ApiVersionsRequest = message(
     clusterId: string('5+', { nullable: '5+', default: null, ignorable: true }),
     nodeId: int32('5+', { default: -1, ignorable: true }),
     /** Odradek's own field: a node asks which process answers. */
-    asksForProcess: bool('3+', { default: false, ignorable: true, tag: PROCESS_TAG }),
+    asksForProcess: bool('3+', { default: false, ignorable: true, tag: OwnTag.process }),
     /** Odradek's own field: a node compares its clock. */
-    asksForTime: bool('3+', { default: false, ignorable: true, tag: TIME_TAG }),
+    asksForTime: bool('3+', { default: false, ignorable: true, tag: OwnTag.time }),
     /** Odradek's own field: a broker asks the active controller how far it has to read the metadata log. */
-    asksForHighWatermark: bool('3+', { default: false, ignorable: true, tag: COMMITTED_TAG }),
+    asksForHighWatermark: bool('3+', { default: false, ignorable: true, tag: OwnTag.committed }),
   },
 );
 export type ApiVersionsRequest = MessageOf<typeof ApiVersionsRequest>;
@@ -77,14 +72,14 @@ export const ApiVersionsResponse = message(
         /** New after each start. */
         incarnationId: uuid('3+'),
         /** The ids that the cluster had before disaster recoveries. */
-        formerClusterIds: array('3+', 'string', { ignorable: true, tag: FORMER_IDS_TAG }),
+        formerClusterIds: array('3+', 'string', { ignorable: true, tag: OwnTag.formerIds }),
       },
-      { ignorable: true, tag: PROCESS_TAG },
+      { ignorable: true, tag: OwnTag.process },
     ),
     /** Odradek's own field: the wall clock of the machine, if the request asks for it. */
-    machineTimeMs: int64('3+', { default: -1n, ignorable: true, tag: TIME_TAG }),
+    machineTimeMs: int64('3+', { default: -1n, ignorable: true, tag: OwnTag.time }),
     /** Odradek's own field: the high watermark of the metadata log, if the request asks for it. */
-    highWatermark: int64('3+', { default: -1n, ignorable: true, tag: COMMITTED_TAG }),
+    highWatermark: int64('3+', { default: -1n, ignorable: true, tag: OwnTag.committed }),
   },
 );
 export type ApiVersionsResponse = MessageOf<typeof ApiVersionsResponse>;

@@ -12,11 +12,9 @@ import {
   string,
   uuid,
 } from '../protocol/schema.ts';
+import { OwnTag } from './own_tags.ts';
 
 /* Creates topics. */
-
-const IMPORT_CALL_TAG = 10_280;
-const REGISTRY_CALL_TAG = 10_400;
 
 export const CreateTopicsRequest = message(
   { name: 'CreateTopicsRequest', key: 19, versions: '2-7', flexible: '5+' },
@@ -37,9 +35,9 @@ export const CreateTopicsRequest = message(
     timeoutMs: int32('0+', { default: 60000 }),
     validateOnly: bool('1+', { default: false }),
     /** Odradek's own: see peers/calls/import_calls.ts. As `records`, it is sent without a copy. */
-    importCall: records('5+', { nullable: '5+', default: null, ignorable: true, tag: IMPORT_CALL_TAG }),
+    importCall: records('5+', { nullable: '5+', default: null, ignorable: true, tag: OwnTag.importCall }),
     /** Odradek's own: see peers/calls/registry_calls.ts. */
-    registryCall: bytes('5+', { nullable: '5+', default: null, ignorable: true, tag: REGISTRY_CALL_TAG }),
+    registryCall: bytes('5+', { nullable: '5+', default: null, ignorable: true, tag: OwnTag.registryCall }),
   },
 );
 export type CreateTopicsRequest = MessageOf<typeof CreateTopicsRequest>;
@@ -68,8 +66,8 @@ export const CreateTopicsResponse = message(
         { nullable: '5+', ignorable: true },
       ),
     }),
-    importAnswer: bytes('5+', { nullable: '5+', default: null, ignorable: true, tag: IMPORT_CALL_TAG }),
-    registryAnswer: bytes('5+', { nullable: '5+', default: null, ignorable: true, tag: REGISTRY_CALL_TAG }),
+    importAnswer: bytes('5+', { nullable: '5+', default: null, ignorable: true, tag: OwnTag.importCall }),
+    registryAnswer: bytes('5+', { nullable: '5+', default: null, ignorable: true, tag: OwnTag.registryCall }),
   },
 );
 export type CreateTopicsResponse = MessageOf<typeof CreateTopicsResponse>;

@@ -10,12 +10,9 @@ import {
   string,
   uuid,
 } from '../protocol/schema.ts';
+import { OwnTag } from './own_tags.ts';
 
 /* Deletes topics. Topics can be named by id since version 6. */
-
-const BACKUP_CALL_TAG = 10_260;
-const TRASH_CALL_TAG = 10_200;
-const PURGE_TAG = 10_201;
 
 export const DeleteTopicsRequest = message(
   { name: 'DeleteTopicsRequest', key: 20, versions: '1-6', flexible: '4+' },
@@ -27,11 +24,11 @@ export const DeleteTopicsRequest = message(
     topicNames: array('0-5', 'string', { ignorable: true }),
     timeoutMs: int32('0+'),
     /** Odradek's own: see peers/calls/trash_calls.ts. */
-    trashCall: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: TRASH_CALL_TAG }),
+    trashCall: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: OwnTag.trashCall }),
     /** Odradek's own: erases the topics at once, instead of keeping them in the trash. */
-    purge: bool('4+', { ignorable: true, tag: PURGE_TAG }),
+    purge: bool('4+', { ignorable: true, tag: OwnTag.purge }),
     /** Odradek's own: see peers/calls/backup_calls.ts. */
-    backupCall: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: BACKUP_CALL_TAG }),
+    backupCall: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: OwnTag.backupCall }),
   },
 );
 export type DeleteTopicsRequest = MessageOf<typeof DeleteTopicsRequest>;
@@ -46,8 +43,8 @@ export const DeleteTopicsResponse = message(
       errorCode: int16('0+'),
       errorMessage: string('5+', { nullable: '5+', default: null, ignorable: true }),
     }),
-    trashAnswer: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: TRASH_CALL_TAG }),
-    backupAnswer: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: BACKUP_CALL_TAG }),
+    trashAnswer: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: OwnTag.trashCall }),
+    backupAnswer: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: OwnTag.backupCall }),
   },
 );
 export type DeleteTopicsResponse = MessageOf<typeof DeleteTopicsResponse>;

@@ -9,6 +9,7 @@ import {
   message,
   string,
 } from '../protocol/schema.ts';
+import { OwnTag } from './own_tags.ts';
 
 /* Describes the log directories of a broker and the replicas in them. */
 
@@ -43,14 +44,14 @@ const DescribeLogDirsResponse = message(
           offsetLag: int64('0+'),
           isFutureKey: bool('0+'),
           /** Only Odradek: the size of the partition in tiered storage. */
-          remoteSize: int64('2+', { tag: 10_302, ignorable: true }),
+          remoteSize: int64('2+', { tag: OwnTag.remoteSize, ignorable: true }),
         }),
       }),
       totalBytes: int64('4+', { default: -1n, ignorable: true }),
       usableBytes: int64('4+', { default: -1n, ignorable: true }),
       isCordoned: bool('5+', { default: false, ignorable: true }),
       /** Only Odradek: the part of `usableBytes` that the trash takes, and would give up. */
-      trashBytes: int64('4+', { tag: 10_304, ignorable: true }),
+      trashBytes: int64('4+', { tag: OwnTag.trashBytes, ignorable: true }),
     }),
   },
 );

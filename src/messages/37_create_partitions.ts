@@ -9,10 +9,9 @@ import {
   message,
   string,
 } from '../protocol/schema.ts';
+import { OwnTag } from './own_tags.ts';
 
 /* Adds partitions to topics. */
-
-const MIRROR_CALL_TAG = 10_320;
 
 export const CreatePartitionsRequest = message(
   { name: 'CreatePartitionsRequest', key: 37, versions: '0-3', flexible: '2+' },
@@ -31,7 +30,7 @@ export const CreatePartitionsRequest = message(
     timeoutMs: int32('0+'),
     validateOnly: bool('0+'),
     /** Odradek's own: see peers/calls/mirror_calls.ts. */
-    mirrorCall: bytes('2+', { nullable: '2+', default: null, ignorable: true, tag: MIRROR_CALL_TAG }),
+    mirrorCall: bytes('2+', { nullable: '2+', default: null, ignorable: true, tag: OwnTag.mirrorCall }),
   },
 );
 export type CreatePartitionsRequest = MessageOf<typeof CreatePartitionsRequest>;
@@ -45,7 +44,7 @@ export const CreatePartitionsResponse = message(
       errorCode: int16('0+'),
       errorMessage: string('0+', { nullable: '0+', default: null }),
     }),
-    mirrorAnswer: bytes('2+', { nullable: '2+', default: null, ignorable: true, tag: MIRROR_CALL_TAG }),
+    mirrorAnswer: bytes('2+', { nullable: '2+', default: null, ignorable: true, tag: OwnTag.mirrorCall }),
   },
 );
 export type CreatePartitionsResponse = MessageOf<typeof CreatePartitionsResponse>;

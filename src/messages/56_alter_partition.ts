@@ -10,13 +10,12 @@ import {
   message,
   uuid,
 } from '../protocol/schema.ts';
+import { OwnTag } from './own_tags.ts';
 
 /*
  * Changes the in-sync replicas of partitions. The leader sends it to the controller, with broker epochs since version 3
  * (KIP-903).
  */
-
-const HAS_ELIGIBLE_TAG = 10_000;
 
 export const AlterPartitionRequest = message(
   { name: 'AlterPartitionRequest', key: 56, versions: '2-3', flexible: '0+' },
@@ -57,7 +56,7 @@ export const AlterPartitionResponse = message(
         leaderRecoveryState: int8('1+', { default: 0, ignorable: true }),
         partitionEpoch: int32('0+'),
         /** Odradek's own field: whether replicas that are not in sync may be elected, so that nothing may be committed. */
-        hasEligibleReplicas: bool('0+', { default: false, tag: HAS_ELIGIBLE_TAG }),
+        hasEligibleReplicas: bool('0+', { default: false, tag: OwnTag.hasEligible }),
       }),
     }),
   },

@@ -1,10 +1,8 @@
 import { api, array, bool, int8, int16, int32, type MessageOf, message, string } from '../protocol/schema.ts';
-import { HEALTH_REASONS, HEALTH_REPORTS, HEALTH_TAG } from './health_fields.ts';
-import { RELEASE_TAG } from './node_release.ts';
+import { HEALTH_REASONS, HEALTH_REPORTS } from './health_fields.ts';
+import { OwnTag } from './own_tags.ts';
 
 /* Returns the cluster id and lists the brokers or the controllers (KIP-700, KIP-919). */
-
-const MACHINE_TAG = 10_070;
 
 export const DescribeClusterRequest = message(
   { name: 'DescribeClusterRequest', key: 60, versions: '0-2', flexible: '0+' },
@@ -13,9 +11,9 @@ export const DescribeClusterRequest = message(
     endpointType: int8('1+', { default: 1 }),
     includeFencedBrokers: bool('2+'),
     /** Odradek's own field. Only clients that ask get the versions, since not all can skip unknown tags. */
-    includeVersions: bool('0+', { default: false, tag: RELEASE_TAG }),
+    includeVersions: bool('0+', { default: false, tag: OwnTag.release }),
     healthReports: HEALTH_REPORTS,
-    includeHealth: bool('0+', { default: false, tag: HEALTH_TAG }),
+    includeHealth: bool('0+', { default: false, tag: OwnTag.health }),
   },
 );
 export type DescribeClusterRequest = MessageOf<typeof DescribeClusterRequest>;
@@ -36,9 +34,9 @@ export const DescribeClusterResponse = message(
       rack: string('0+', { nullable: '0+', default: null }),
       isFenced: bool('2+'),
       /** Odradek's own field: the machine that the broker shares with others; null if it names none. */
-      machine: string('0+', { nullable: '0+', default: null, tag: MACHINE_TAG }),
+      machine: string('0+', { nullable: '0+', default: null, tag: OwnTag.machine }),
       /** Odradek's own field: the version that the node has registered, if any. */
-      version: string('0+', { nullable: '0+', default: null, tag: RELEASE_TAG }),
+      version: string('0+', { nullable: '0+', default: null, tag: OwnTag.release }),
     }),
     clusterAuthorizedOperations: int32('0+', { default: -2147483648 }),
     healthReports: HEALTH_REPORTS,

@@ -12,17 +12,9 @@ import {
   uuid,
 } from '../protocol/schema.ts';
 import { NODE_RELEASE } from './node_release.ts';
+import { OwnTag } from './own_tags.ts';
 
 /* Registers a run of a broker with the controller. */
-
-/** High numbers, because Kafka numbers its own tags from 0. */
-const WHOLE_LOGS_TAG = 10_000;
-const SHORT_LOGS_TAG = 10_300;
-const LAST_CHANGES_TAG = 10_001;
-const OUTDATED_DIRECTORIES_TAG = 10_001;
-const KNOWS_TRANSACTIONS_TAG = 10_030;
-const MACHINE_TAG = 10_070;
-const REFUSES_LOSS_TAG = 10_301;
 
 export const BrokerRegistrationRequest = message(
   { name: 'BrokerRegistrationRequest', key: 62, versions: '0-4', flexible: '0+' },
@@ -52,28 +44,28 @@ export const BrokerRegistrationRequest = message(
     wholeLogs: array(
       '0+',
       { topicId: uuid('0+'), partitions: array('0+', 'int32') },
-      { tag: WHOLE_LOGS_TAG },
+      { tag: OwnTag.wholeLogs },
     ),
     /** Odradek's own field: the logs that end before records which were on their disk. */
     shortLogs: array(
       '0+',
       { topicId: uuid('0+'), partitions: array('0+', 'int32') },
-      { tag: SHORT_LOGS_TAG },
+      { tag: OwnTag.shortLogs },
     ),
     /**
      * Odradek's own field: for each log directory, how far the broker had read the metadata log when records last
      * became durable there, according to the disk; -1 for never. Older releases don't send it.
      */
-    lastChanges: array('0+', { directory: uuid('0+'), offset: int64('0+') }, { tag: LAST_CHANGES_TAG }),
+    lastChanges: array('0+', { directory: uuid('0+'), offset: int64('0+') }, { tag: OwnTag.lastChanges }),
     /**
      * Odradek's own field: whether the broker writes the markers that end transactions. Its absence also tells Kafka
      * from the second release.
      */
-    knowsTransactions: bool('0+', { default: false, tag: KNOWS_TRANSACTIONS_TAG }),
+    knowsTransactions: bool('0+', { default: false, tag: OwnTag.knowsTransactions }),
     /** Odradek's own field: the machine that the broker shares with others; null if it names none. */
-    machine: string('0+', { nullable: '0+', default: null, tag: MACHINE_TAG }),
+    machine: string('0+', { nullable: '0+', default: null, tag: OwnTag.machine }),
     /** Odradek's own field: whether the broker must not register while partitions depend on directories that it has lost. */
-    refusesLoss: bool('0+', { default: false, tag: REFUSES_LOSS_TAG }),
+    refusesLoss: bool('0+', { default: false, tag: OwnTag.refusesLoss }),
     release: NODE_RELEASE,
   },
 );
@@ -86,7 +78,7 @@ export const BrokerRegistrationResponse = message(
     errorCode: int16('0+'),
     brokerEpoch: int64('0+', { default: -1n }),
     /** Odradek's own field: the log directories whose disks were put back to an earlier state. */
-    outdatedDirectories: array('0+', 'uuid', { tag: OUTDATED_DIRECTORIES_TAG }),
+    outdatedDirectories: array('0+', 'uuid', { tag: OwnTag.outdatedDirectories }),
   },
 );
 export type BrokerRegistrationResponse = MessageOf<typeof BrokerRegistrationResponse>;

@@ -12,18 +12,9 @@ import {
   uuid,
 } from '../protocol/schema.ts';
 import { NODE_RELEASE } from './node_release.ts';
+import { OwnTag } from './own_tags.ts';
 
 /* Keeps a broker unfenced, and requests a controlled shutdown. */
-
-const LAST_CHANGES_TAG = 10_001;
-const LOG_ENDS_TAG = 10_002;
-const KNOWS_TRANSACTIONS_TAG = 10_030;
-const MACHINE_TAG = 10_070;
-const CONDITION_TAG = 10_120;
-const DAMAGED_LOGS_TAG = 10_160;
-
-const DISPUTES_TAG = 10_300;
-const LINGERS_TAG = 10_420;
 
 export const MAX_REPORTED_DAMAGED_LOGS = 1_000;
 
@@ -58,7 +49,7 @@ export const BrokerHeartbeatRequest = message(
     offlineLogDirs: array('1+', 'uuid', { tag: 0 }),
     cordonedLogDirs: array('2+', 'uuid', { nullable: '2+', default: null, tag: 1 }),
     /** Odradek's own field: see BrokerRegistrationRequest. */
-    lastChanges: array('0+', { directory: uuid('0+'), offset: int64('0+') }, { tag: LAST_CHANGES_TAG }),
+    lastChanges: array('0+', { directory: uuid('0+'), offset: int64('0+') }, { tag: OwnTag.lastChanges }),
     /** Odradek's own field: the ends of the logs that the previous response asked for. */
     logEnds: array(
       '0+',
@@ -66,23 +57,27 @@ export const BrokerHeartbeatRequest = message(
         topicId: uuid('0+'),
         partitions: array('0+', { partitionIndex: int32('0+'), ...LOG_SUMMARY }),
       },
-      { tag: LOG_ENDS_TAG },
+      { tag: OwnTag.logEnds },
     ),
     /** Odradek's own field: see BrokerRegistrationRequest. */
-    knowsTransactions: bool('0+', { default: false, tag: KNOWS_TRANSACTIONS_TAG }),
+    knowsTransactions: bool('0+', { default: false, tag: OwnTag.knowsTransactions }),
     /**
      * Odradek's own field: see BrokerRegistrationRequest. A controller of an older release did not keep it from the
      * registration.
      */
-    machine: string('0+', { nullable: '0+', default: null, tag: MACHINE_TAG }),
+    machine: string('0+', { nullable: '0+', default: null, tag: OwnTag.machine }),
     release: NODE_RELEASE,
     /** Odradek's own field: the replicas that wait for a repair, and lead only if no other one can. */
-    damagedLogs: array('0+', { topicId: uuid('0+'), partitionIndex: int32('0+') }, { tag: DAMAGED_LOGS_TAG }),
+    damagedLogs: array(
+      '0+',
+      { topicId: uuid('0+'), partitionIndex: int32('0+') },
+      { tag: OwnTag.damagedLogs },
+    ),
     /** Odradek's own field: the replicas that have stopped because a leader's log is disputed, with their logs. */
     disputes: array(
       '0+',
       { ...DISPUTED_PARTITION, objects: bool('0+'), ...LOG_SUMMARY },
-      { tag: DISPUTES_TAG },
+      { tag: OwnTag.disputes },
     ),
     /** Odradek's own field: the evidence from which the controller decides about demotions. */
     condition: struct(
@@ -103,10 +98,10 @@ export const BrokerHeartbeatRequest = message(
         /** The brokers from which this one has had no answer for seconds. */
         silentBrokers: array('0+', 'int32', { tag: 0 }),
       },
-      { tag: CONDITION_TAG },
+      { tag: OwnTag.condition },
     ),
     /** Odradek's own field: whether a broker that shuts down wants to stay unfenced, because clients still need it. */
-    lingers: bool('0+', { default: false, tag: LINGERS_TAG }),
+    lingers: bool('0+', { default: false, tag: OwnTag.lingers }),
   },
 );
 export type BrokerHeartbeatRequest = MessageOf<typeof BrokerHeartbeatRequest>;
@@ -124,10 +119,10 @@ export const BrokerHeartbeatResponse = message(
     wantedLogEnds: array(
       '0+',
       { topicId: uuid('0+'), partitions: array('0+', 'int32') },
-      { tag: LOG_ENDS_TAG },
+      { tag: OwnTag.logEnds },
     ),
     /** Odradek's own field: the replicas that have to stop and report their logs, because another one objects. */
-    disputed: array('0+', DISPUTED_PARTITION, { tag: DISPUTES_TAG }),
+    disputed: array('0+', DISPUTED_PARTITION, { tag: OwnTag.disputes }),
   },
 );
 export type BrokerHeartbeatResponse = MessageOf<typeof BrokerHeartbeatResponse>;

@@ -1,9 +1,7 @@
 import { array, bool, int32, string } from '../protocol/schema.ts';
+import { OwnTag } from './own_tags.ts';
 
 /* Odradek's own fields of DescribeCluster, which carry health between nodes and to `odradek cluster health`. */
-
-const REPORTS_TAG = 10_100;
-export const HEALTH_TAG = 10_101;
 
 /** In a request, the sender's report about itself. In the response, all reports that the controller has. */
 export const HEALTH_REPORTS = array(
@@ -19,12 +17,12 @@ export const HEALTH_REPORTS = array(
       command: string('0+'),
     }),
   },
-  { tag: REPORTS_TAG },
+  { tag: OwnTag.healthReports },
 );
 
 /** The reasons of the broker's `/api/v1/health`, if the request asks for them. */
 export const HEALTH_REASONS = array(
   '0+',
   { status: string('0+'), what: string('0+'), text: string('0+'), subjects: array('0+', 'string') },
-  { tag: HEALTH_TAG },
+  { tag: OwnTag.health },
 );

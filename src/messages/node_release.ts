@@ -1,6 +1,5 @@
 import { array, string, struct } from '../protocol/schema.ts';
-
-export const RELEASE_TAG = 10_080;
+import { OwnTag } from './own_tags.ts';
 
 /**
  * Odradek's own field in the registrations of brokers and controllers: the node's version, and the names that show
@@ -18,5 +17,5 @@ export const NODE_RELEASE = struct(
       { nullable: '0+', default: null, tag: 0 },
     ),
   },
-  { tag: RELEASE_TAG },
+  { tag: OwnTag.release },
 );

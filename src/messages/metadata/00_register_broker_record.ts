@@ -11,12 +11,9 @@ import {
   uuid,
 } from '../../protocol/schema.ts';
 import { NODE_RELEASE } from '../node_release.ts';
+import { OwnTag } from '../own_tags.ts';
 
 /* A broker registered. */
-
-const LAST_CHANGES_TAG = 10_001;
-const LACKS_TRANSACTIONS_TAG = 10_030;
-const MACHINE_TAG = 10_070;
 
 export const RegisterBrokerRecord = message(
   { name: 'RegisterBrokerRecord', key: 0, versions: '0-4', flexible: '0+' },
@@ -45,13 +42,13 @@ export const RegisterBrokerRecord = message(
      * Odradek's own field, which Kafka ignores: how far the broker had read the metadata log when its directories last
      * changed.
      */
-    lastChanges: array('0+', { directory: uuid('0+'), offset: int64('0+') }, { tag: LAST_CHANGES_TAG }),
+    lastChanges: array('0+', { directory: uuid('0+'), offset: int64('0+') }, { tag: OwnTag.lastChanges }),
     /**
      * Odradek's own field: the broker runs the first release, which does not write the markers that end transactions.
      */
-    lacksTransactions: bool('0+', { default: false, tag: LACKS_TRANSACTIONS_TAG }),
+    lacksTransactions: bool('0+', { default: false, tag: OwnTag.lacksTransactions }),
     /** Odradek's own field: the machine that the broker shares with others; null if it names none. */
-    machine: string('0+', { nullable: '0+', default: null, tag: MACHINE_TAG }),
+    machine: string('0+', { nullable: '0+', default: null, tag: OwnTag.machine }),
     release: NODE_RELEASE,
   },
 );

@@ -1,4 +1,5 @@
 import { array, bool, int8, int32, type MessageOf, message, uuid } from '../../protocol/schema.ts';
+import { OwnTag } from '../own_tags.ts';
 
 /* A new partition. */
 
@@ -19,11 +20,11 @@ export const PartitionRecord = message(
     eligibleLeaderReplicas: array('2+', 'int32', { nullable: '2+', default: null, tag: 1 }),
     lastKnownElr: array('2+', 'int32', { nullable: '2+', default: null, tag: 2 }),
     /** Odradek's own field: see `PartitionRegistration.cleanSinceEpoch`. -1 stands for the leader epoch. */
-    cleanSinceEpoch: int32('0+', { default: -1, tag: 10_300 }),
+    cleanSinceEpoch: int32('0+', { default: -1, tag: OwnTag.cleanSinceEpoch }),
     /** Odradek's own field: see `PartitionRegistration.isForked`. */
-    isForked: bool('0+', { default: false, tag: 10_301 }),
+    isForked: bool('0+', { default: false, tag: OwnTag.isForked }),
     /** Odradek's own field: see `PartitionRegistration.isEmptied`. */
-    isEmptied: bool('0+', { default: false, tag: 10_302 }),
+    isEmptied: bool('0+', { default: false, tag: OwnTag.isEmptied }),
   },
 );
 export type PartitionRecord = MessageOf<typeof PartitionRecord>;

@@ -1,4 +1,5 @@
 import { array, bool, int8, int32, type MessageOf, message, uuid } from '../../protocol/schema.ts';
+import { OwnTag } from '../own_tags.ts';
 
 /* The changed fields of a partition. */
 
@@ -17,11 +18,11 @@ export const PartitionChangeRecord = message(
     eligibleLeaderReplicas: array('2+', 'int32', { nullable: '2+', default: null, tag: 6 }),
     lastKnownElr: array('2+', 'int32', { nullable: '2+', default: null, tag: 7 }),
     /** Odradek's own field: see `PartitionRegistration.cleanSinceEpoch`. It comes with each new leader epoch; -1 stands for that epoch. */
-    cleanSinceEpoch: int32('0+', { default: -1, tag: 10_300 }),
+    cleanSinceEpoch: int32('0+', { default: -1, tag: OwnTag.cleanSinceEpoch }),
     /** Odradek's own field: see `PartitionRegistration.isForked`. It counts if `cleanSinceEpoch` changes. */
-    isForked: bool('0+', { default: false, tag: 10_301 }),
+    isForked: bool('0+', { default: false, tag: OwnTag.isForked }),
     /** Odradek's own field: see `PartitionRegistration.isEmptied`. It counts if `cleanSinceEpoch` changes. */
-    isEmptied: bool('0+', { default: false, tag: 10_302 }),
+    isEmptied: bool('0+', { default: false, tag: OwnTag.isEmptied }),
   },
 );
 export type PartitionChangeRecord = MessageOf<typeof PartitionChangeRecord>;

@@ -1,10 +1,8 @@
 import { array, int8, int32, int64, type MessageOf, message, string, uuid } from '../../protocol/schema.ts';
 import { NODE_RELEASE } from '../node_release.ts';
+import { OwnTag } from '../own_tags.ts';
 
 /* A broker was fenced or unfenced, shuts down, or has other log directories. */
-
-const LAST_CHANGES_TAG = 10_001;
-const MACHINE_TAG = 10_070;
 
 export const BrokerRegistrationChangeRecord = message(
   { name: 'BrokerRegistrationChangeRecord', key: 17, versions: '0-3', flexible: '0+' },
@@ -19,9 +17,9 @@ export const BrokerRegistrationChangeRecord = message(
      * Odradek's own field, which Kafka ignores: how far the broker had read the metadata log when its directories last
      * changed.
      */
-    lastChanges: array('0+', { directory: uuid('0+'), offset: int64('0+') }, { tag: LAST_CHANGES_TAG }),
+    lastChanges: array('0+', { directory: uuid('0+'), offset: int64('0+') }, { tag: OwnTag.lastChanges }),
     /** Odradek's own field: the machine of the broker, if the registration lacks it; else null. */
-    machine: string('0+', { nullable: '0+', default: null, tag: MACHINE_TAG }),
+    machine: string('0+', { nullable: '0+', default: null, tag: OwnTag.machine }),
     release: NODE_RELEASE,
   },
 );

@@ -11,6 +11,7 @@ import {
   struct,
   uuid,
 } from '../../protocol/schema.ts';
+import { OwnTag } from '../own_tags.ts';
 
 /* A segment in tiered storage. */
 
@@ -39,9 +40,9 @@ export const RemoteLogSegmentMetadataRecord = message(
     remoteLogSegmentState: int8('0+'),
     txnIndexEmpty: bool('0+', { tag: 0 }),
     /** Only Odradek: an offset of the cluster's metadata at which the topic existed. */
-    metadataOffset: int64('0+', { tag: 10_300, default: -1n }),
+    metadataOffset: int64('0+', { tag: OwnTag.metadataOffset, default: -1n }),
     /** Only Odradek: the log start offset at the time of the upload. */
-    logStartOffset: int64('0+', { tag: 10_303, default: -1n }),
+    logStartOffset: int64('0+', { tag: OwnTag.logStartOffset, default: -1n }),
   },
 );
 export type RemoteLogSegmentMetadataRecord = MessageOf<typeof RemoteLogSegmentMetadataRecord>;

@@ -9,6 +9,7 @@ import {
   struct,
   uuid,
 } from '../../protocol/schema.ts';
+import { OwnTag } from '../own_tags.ts';
 
 /* A segment in tiered storage changed its state. */
 
@@ -28,7 +29,7 @@ export const RemoteLogSegmentMetadataUpdateRecord = message(
     customMetadata: bytes('0+', { nullable: '0+', default: null }),
     remoteLogSegmentState: int8('0+'),
     /** Only Odradek: the CRC-32C of the segment's manifest. */
-    manifestCrc: int64('0+', { tag: 10_301, default: -1n }),
+    manifestCrc: int64('0+', { tag: OwnTag.manifestCrc, default: -1n }),
   },
 );
 export type RemoteLogSegmentMetadataUpdateRecord = MessageOf<typeof RemoteLogSegmentMetadataUpdateRecord>;

@@ -1,4 +1,5 @@
 import { bool, bytes, int32, int64, type MessageOf, message, uuid } from '../../protocol/schema.ts';
+import { OwnTag } from '../own_tags.ts';
 
 /* The content of the file `.trash`, which describes a folder in the trash. */
 
@@ -22,7 +23,7 @@ export const TrashManifest = message(
     /** Whether a log has all records that its replica has acknowledged. */
     isWhole: bool('0+'),
     /** The log's last entry in the inventory, a `ListedLog`. Empty once the files have been compared with it. */
-    listed: bytes('0+', { tag: 10_000 }),
+    listed: bytes('0+', { tag: OwnTag.listed }),
   },
 );
 export type TrashManifest = MessageOf<typeof TrashManifest>;
