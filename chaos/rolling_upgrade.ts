@@ -96,6 +96,7 @@ await runSession(
   {
     seed: 1,
     brokers: 3,
+    maxDeadlocks: 0,
     keep: values.keep,
     requireAll: values['require-all'],
     engine: async workshop => {

@@ -18,6 +18,8 @@ const PARTITIONS = 6;
 /** For the cluster to get whole again, as Jepsen's final phase gives it. */
 const HEAL_MS = 10_000;
 const FINISH_TIMEOUT_MS = 300_000;
+/** librdkafka deadlocks in a rare race (supervision.py). More cases in a run suggest that the cluster provokes it. */
+const MAX_DEADLOCKS = 2;
 const CLIENTS = 'clients';
 const here = import.meta.dirname;
 
@@ -30,6 +32,8 @@ interface SessionOptions {
   readonly keep: boolean;
   /** A machine that can't do it is a failure. */
   readonly requireAll: boolean;
+  /** The number of consumers that may deadlock; {@link MAX_DEADLOCKS} without it. */
+  readonly maxDeadlocks?: number;
   /** Makes the engine that the nodes begin with; this build without it. */
   readonly engine?: (workshop: Workshop) => Promise<Engine>;
   /** Further lines of server.properties, given the folder of the run. */
@@ -133,7 +137,7 @@ function checkCopy(name: string, clients: ChaosClients, check: Check): void {
 }
 
 async function inLab(
-  { seed, brokers, folder, python, firstEngine, copiers, settings }: LabOptions,
+  { seed, brokers, folder, python, firstEngine, copiers, settings, maxDeadlocks = MAX_DEADLOCKS }: LabOptions,
   work: (session: Session) => Promise<ReadonlyMap<string, string | undefined>>,
   check: Check,
 ): Promise<void> {
@@ -191,6 +195,9 @@ async function inLab(
     await clients.finish(FINISH_TIMEOUT_MS);
     const all = [...earlier, clients];
     problems.push(...all.flatMap(each => each.problems), ...cluster.surprises);
+    const deadlocks = all.reduce((sum, { counts }) => sum + (counts.deadlocked ?? 0), 0);
+    if (deadlocks > maxDeadlocks)
+      problems.push(`Deadlocked consumers: ${deadlocks}, above the limit of ${maxDeadlocks}`);
     await cluster.stop();
     cluster.unmount();
     progress(`clients: ${JSON.stringify(clients.counts)}`);

@@ -3,6 +3,7 @@
 Its main thread and a broker's thread take two locks in opposite orders when a connection fails during an
 OffsetForLeaderEpoch request (confluentinc/librdkafka#5476). The main thread also makes the statistics, whatever the
 cluster does. So a consumer without statistics is deadlocked, and one that only gets no records is left at work.
+session.ts fails a run with too many deadlocks.
 """
 
 import itertools
