@@ -34,7 +34,7 @@ const KAFKA = 'Kafka';
 /** The highest metadata.version of Odradek's first release: 4.4-IV2. */
 const FIRST_RELEASE_METADATA_VERSION = 33;
 
-/** What this node registers. Never remove a name: 0.2.0 and 0.3.0 look for one for each feature. */
+/** The release that this node registers. Never remove a name: 0.2.0 and 0.3.0 look for one for each feature. */
 export const OWN_RELEASE: NodeRelease = {
   version: VERSION,
   capabilities: [

@@ -1,7 +1,7 @@
 import { OWN_RELEASE } from '../../src/metadata/capabilities.ts';
 import type { BrokerOptions } from './harness.ts';
 
-/** What 769b36e registers. */
+/** The version and names that 769b36e registers. */
 export const RELEASE_0_2 = {
   version: '0.2.0',
   capabilities: [
@@ -17,7 +17,7 @@ export const RELEASE_0_2 = {
   ],
 };
 
-/** What 66154769 registers. */
+/** The version and names that 66154769 registers. */
 export const RELEASE_0_3 = {
   version: '0.3.0',
   capabilities: [
