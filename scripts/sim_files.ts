@@ -1,9 +1,9 @@
 /* The file sweep of the simulator: npm run sim -- --files. */
 import { fork } from 'node:child_process';
 import process from 'node:process';
+import { listedName } from '../src/simulation/file_names.ts';
 import { FileSweep } from '../src/simulation/files/file_sweep.ts';
 import { nameOf, shardOf } from '../src/simulation/files/trial.ts';
-import { listedName } from '../test/compatibility/file_names.ts';
 
 /** Tells a child process which of the trials are its own. */
 const JOB_VARIABLE = 'SIMULATED_SWEEP_JOB';

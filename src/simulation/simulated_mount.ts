@@ -1,6 +1,8 @@
+import { assert } from '../model/assert.ts';
 import type { DirectoryLock, DirectorySpace, Disk, DiskCallWatcher, OpenMode } from '../model/ports.ts';
 import { WatchedDirectories } from '../model/watched_directories.ts';
 import { type DiskFault, type DiskOperation, diskError } from './disk_faults.ts';
+import { isListed } from './file_names.ts';
 import type { MountedDisk } from './mounted_disk.ts';
 import type { SimulatedClock } from './simulated_clock.ts';
 import { SimulatedFile } from './simulated_file.ts';
@@ -22,6 +24,8 @@ export class SimulatedMount implements Disk {
   #isDead = false;
   /** Whether an operation has failed by an injected fault, outside of a failed folder. */
   hasMetErrors = false;
+  /** Whether it is a bug if this process creates a name that `file_names.ts` does not list. */
+  refusesUnlistedNames = false;
 
   constructor(disk: MountedDisk, clock: SimulatedClock) {
     this.disk = disk;
@@ -55,6 +59,7 @@ export class SimulatedMount implements Disk {
     if (entry instanceof SimulatedDirectory) throw diskError('EISDIR', 'open', path);
     if (entry !== undefined && mode === 'create-new') throw diskError('EEXIST', 'open', path);
     if (entry === undefined && (mode === 'read' || mode === 'write')) throw diskError('ENOENT', 'open', path);
+    if (entry === undefined) this.#checkName(path, 'file');
     return this.handleOf(path, entry ?? this.#createFile(place), mode !== 'read');
   }
 
@@ -103,6 +108,7 @@ export class SimulatedMount implements Disk {
         throw diskError(index === names.length - 1 ? 'EEXIST' : 'ENOTDIR', 'make the directory', path);
       }
       if (entry === undefined) {
+        this.#checkName(`/${names.slice(0, index + 1).join('/')}`, 'directory');
         this.#takeInode(path);
         entry = new SimulatedDirectory(this.clock.nowMs());
         this.#change([{ directory, name, entry }]);
@@ -125,6 +131,7 @@ export class SimulatedMount implements Disk {
       }
       if (this.disk.namespace.contains(entry, target.directory)) throw diskError('EINVAL', 'rename to', to);
     } else if (target.entry instanceof SimulatedDirectory) throw diskError('EISDIR', 'rename to', to);
+    this.#checkName(to, entry.kind);
     this.#change([
       { directory: source.directory, name: source.name, entry: undefined },
       { directory: target.directory, name: target.name, entry },
@@ -245,6 +252,14 @@ export class SimulatedMount implements Disk {
     const fault = faults?.(operation);
     this.hasMetErrors ||= fault?.code !== undefined;
     return fault;
+  }
+
+  #checkName(path: string, kind: Entry['kind']): void {
+    if (!this.refusesUnlistedNames) return;
+    assert(
+      isListed(this.disk.namespace.split(path), kind),
+      `the name of ${path} is not listed in src/simulation/file_names.ts`,
+    );
   }
 
   #takeInode(name: string): void {

@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { FileSuffix } from '../../src/log/files/file_names.ts';
+import { lossPath } from '../../src/log/damage/damage_files.ts';
+import { FileSuffix, FOREIGN_SUFFIX, segmentFileName } from '../../src/log/files/file_names.ts';
+import { asOffset } from '../../src/model/ids.ts';
+import { ALL_NAMES, NAMES, OTHER_NAMES, patternOf } from '../../src/simulation/file_names.ts';
 import type { SimulatedDisk } from '../../src/simulation/simulated_disk.ts';
 import { SimulatedDirectory } from '../../src/simulation/simulated_namespace.ts';
 import { DirectoriesWorld, identityOf } from '../support/directories_world.ts';
 import { append, batchOf, ok } from '../support/log_world.ts';
 import { SingleNode } from '../support/single_node.ts';
 import { TrashWorld } from '../trash/trash_world.ts';
-import { ALL_NAMES, NAMES, OTHER_NAMES, patternOf } from './file_names.ts';
 import { missing, RELEASES, readFixture } from './releases.ts';
 
 /** Notes the names below the log directories of a disk. */
@@ -107,6 +109,12 @@ test('the names that releases wrote are listed', () => {
 });
 
 test('the other names are unchanged in the sources', () => {
+  const loss = { offset: asOffset(2n), endOffset: asOffset(3n) };
+  const composed = [
+    lossPath('', loss).slice(1),
+    lossPath('', { ...loss, isFork: true }).slice(1),
+    segmentFileName(loss.offset, FileSuffix.log) + FOREIGN_SUFFIX,
+  ].map(patternOf);
   for (const [module, names] of Object.entries(OTHER_NAMES)) {
     const files = fs
       .readdirSync(`src/${module}`, { recursive: true, encoding: 'utf8' })
@@ -114,7 +122,10 @@ test('the other names are unchanged in the sources', () => {
     const source = files.map(file => fs.readFileSync(`src/${module}/${file}`, 'utf8')).join('');
     for (const name of names)
       assert.ok(
-        source.includes(` = '${name}';`) || source.includes(`'${name}']`) || source.includes(`}/${name}\``),
+        composed.includes(name) ||
+          [` = '${name}';`, `'${name}']`, `}/${name}\``, `}/${name}\${number}\``].some(text =>
+            source.includes(text),
+          ),
         `${name} in src/${module}`,
       );
   }

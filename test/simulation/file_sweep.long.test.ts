@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ALL_NAMES, listedName } from '../../src/simulation/file_names.ts';
 import { FileSweep, SETTINGS } from '../../src/simulation/files/file_sweep.ts';
 import { nameOf } from '../../src/simulation/files/trial.ts';
-import { ALL_NAMES, listedName } from '../compatibility/file_names.ts';
 import { assertPassed, forgeValue, removeSegment } from './planted_faults.ts';
 
 const sweep = new FileSweep({ listedName, seed: 1 });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ALL_NAMES, listedName } from '../../src/simulation/file_names.ts';
 import { NEVER_FOUND } from '../../src/simulation/files/exemptions.ts';
 import { drawFlips } from '../../src/simulation/files/file_formats.ts';
 import { FileSweep } from '../../src/simulation/files/file_sweep.ts';
 import { FAULTS } from '../../src/simulation/files/trial.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
-import { ALL_NAMES, listedName } from '../compatibility/file_names.ts';
 import { assertPassed, claimLoss, forgeValue, removeSegment } from './planted_faults.ts';
 
 /* file_sweep.long.test.ts has the settings with three replicas. */

@@ -451,3 +451,25 @@ test('names that were never synced take no memory once their directory is gone',
 function isError(code: string): (error: unknown) => boolean {
   return error => error instanceof DiskError && error.code === code;
 }
+
+test('a process can be held to the listed names of files and folders', () => {
+  const { disk, mount } = createDisk();
+  disk.refusesUnlistedNames = true;
+  const folder = '/data/eu.new-orders-0';
+  const segment = `${folder}/00000000000000000000.log`;
+  disk.makeDirectory(folder);
+  disk.makeDirectory('/data/__cluster_metadata-0/damaged-1');
+  disk.open(segment, 'create-new').close();
+  for (const create of [
+    () => disk.open(`${folder}/.unknown`, 'create-new'),
+    () => disk.open('/data/unknown-1', 'create-new'),
+    () => disk.makeDirectory(`${folder}/unknown-1`),
+    () => disk.makeDirectory('/data/unknown/repair.part'),
+    () => disk.rename(segment, `${segment}.unknown`),
+  ])
+    assert.throws(create, { name: 'AssertionError', message: /unknown.* is not listed/ });
+  disk.rename(segment, `${segment}.foreign`);
+  disk.rename(folder, `${folder}.${'a'.repeat(32)}-delete`);
+  mount().open('/data/notes.txt', 'create-new').close();
+  disk.open('/data/notes.txt', 'read').close();
+});

@@ -47,6 +47,7 @@ export class Operator {
     const configuration = loadConfiguration({ overrides: world.propertiesOf(node.id), hostname: node.name });
     assert('settings' in configuration, 'the settings of a simulated node are valid');
     const process = new SimulatedProcess(node.host, node.disk);
+    process.mount.refusesUnlistedNames = true;
     let left = changes;
     // An error at any step ends the command there, and leaves the files as a kill would.
     node.disk.faults = ({ kind }) => {

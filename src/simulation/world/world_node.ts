@@ -149,6 +149,7 @@ export class WorldNode {
         watch(this, process);
       },
     });
+    process.mount.refusesUnlistedNames = true;
     this.#process = process;
     trace.note(this.name, 'process starts', { run: ++this.#runs });
     process.start().then(

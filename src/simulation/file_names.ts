@@ -1,6 +1,7 @@
 /*
  * Other releases, Kafka's tools and operators' scripts find files by these names. Add to the lists, but never rename.
- * The simulator's file sweep damages each of them that it finds on a disk (`npm run sim -- --files`).
+ * The simulator's nodes can create no other names, and its file sweep damages each that it finds on a disk
+ * (`npm run sim -- --files`).
  */
 
 /** The names in log directories, as the manual writes them. */
@@ -52,15 +53,25 @@ export const NAMES = [
   '*.cut',
 ];
 
-/** The names that only real processes write, or that are only read, by the module that has them. */
+/** The names that are rare, only written by real processes or only read, by the module that has them. */
 export const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
   cli: ['.http-port', 'brokers', 'ca.pem', 'ca.key'],
   cluster: ['broker-', 'dev.pid'],
   io: ['.lock', '.lock-'],
-  log: ['.damaged', '.set-aside', '.checked', '.keep', '.tiered', 'deletion-expiry-checkpoint'],
+  log: [
+    '.damaged',
+    '.set-aside',
+    '.checked',
+    '.keep',
+    '.tiered',
+    'deletion-expiry-checkpoint',
+    '*.lost',
+    '*.forked',
+    '*.foreign',
+  ],
   monitor: ['.probe'],
   disaster_recovery: ['.recovery', '.superseded', 'before-recovery-'],
-  raft: ['.founding-', '.replacing-voter', 'repair.part', 'repair.ready', 'bootstrap.checkpoint'],
+  raft: ['.founding-', '.replacing-voter', 'damaged-', 'repair.part', 'repair.ready', 'bootstrap.checkpoint'],
 };
 
 export function patternOf(name: string): string {
@@ -68,9 +79,9 @@ export function patternOf(name: string): string {
   if (NAMES.includes(name)) return name;
   return name
     .replace(/^\d+-\d+-\d+(?=\.cut$)/, '*')
-    .replace(/^.*(?=\.(tmp|deleted|cleaned|swap)$)/, '*')
-    .replace(/^\d{20}(-\d{10})?(?=\.)/, '*')
-    .replace(/^\w+-\d+\.[0-9a-f]{32}(?=-)/, '*')
+    .replace(/^.*(?=\.(tmp|deleted|cleaned|swap|foreign)$)/, '*')
+    .replace(/^\d{20}(-\d{10}|-\d{20})?(?=\.)/, '*')
+    .replace(/^[\w.-]+-\d+\.[0-9a-f]{32}(?=-)/, '*')
     .replace(/^\w+-\d+$/, 'TOPIC-NUMBER');
 }
 
@@ -79,4 +90,13 @@ export const ALL_NAMES: readonly string[] = [...new Set([...NAMES, ...Object.val
 /** The entry of the lists for a name on a disk; its pattern if there is none. An entry that ends in `-` is a prefix. */
 export function listedName(name: string): string {
   return ALL_NAMES.find(each => each.endsWith('-') && name.startsWith(each)) ?? patternOf(name);
+}
+
+/** Whether a node may create this file or folder. The first name in the path is that of a log directory. */
+export function isListed(path: readonly string[], kind: 'file' | 'directory'): boolean {
+  const name = path.at(-1)!;
+  const isPartition = path.length === 2 && /^[\w.-]+-\d+$/.test(name);
+  if (kind === 'directory' && (path.length === 1 || isPartition)) return true;
+  const listed = listedName(name);
+  return listed !== 'TOPIC-NUMBER' && ALL_NAMES.includes(listed);
 }
