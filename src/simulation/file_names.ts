@@ -70,7 +70,7 @@ export const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
     '*.foreign',
   ],
   monitor: ['.probe'],
-  disaster_recovery: ['.recovery', '.superseded', 'before-recovery-'],
+  disaster_recovery: ['.recovery', '.superseded', 'before-recovery-', 'report.json'],
   raft: ['.founding-', '.replacing-voter', 'damaged-', 'repair.part', 'repair.ready', 'bootstrap.checkpoint'],
 };
 
