@@ -1,10 +1,9 @@
 import { array, string, struct } from '../protocol/schema.ts';
-
-export const RELEASE_TAG = 10_080;
+import { OwnTag } from './own_tags.ts';
 
 /**
- * Odradek's own field in the registrations of brokers and controllers: the node's version, and the names of its
- * capabilities. The version is empty if the field is absent, as with Kafka and older releases.
+ * Odradek's own field in the registrations of brokers and controllers: the node's version, and the names that show
+ * its level. The version is empty if the field is absent, as with Kafka and older releases.
  */
 export const NODE_RELEASE = struct(
   '0+',
@@ -18,5 +17,5 @@ export const NODE_RELEASE = struct(
       { nullable: '0+', default: null, tag: 0 },
     ),
   },
-  { tag: RELEASE_TAG },
+  { tag: OwnTag.release },
 );
