@@ -223,7 +223,8 @@ test('the only replica serves its intact batches and accepts writes, until the o
 });
 
 test('readers wait for a replica that is away, skip the damage in time, and get the records when it returns', async () => {
-  const world = await filled(3, ['log.damage.wait.ms=15000']);
+  // The comparison of the logs first waits 30 s for that replica.
+  const world = await filled(3, ['log.damage.wait.ms=45000']);
   const [first, second, away] = world.all as [Machine, Machine, Machine];
   await world.time.run(away.stop());
   for (const machine of [first, second]) {
@@ -231,7 +232,10 @@ test('readers wait for a replica that is away, skip the damage in time, and get 
     flip(machine, RECORDS, 'value-2');
   }
   await start(world, first, second);
-  await world.until(() => partitionOf(first).isr.length === 2 && partitionOf(second).isr.length === 2);
+  await world.until(
+    () => partitionOf(first).isr.length === 2 && partitionOf(second).isr.length === 2,
+    35_000,
+  );
   await produce(world, 'next');
   const log = partitionOf(first).log!;
   assert.deepEqual(await served(world, log), [0, 1]);

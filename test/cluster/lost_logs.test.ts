@@ -656,3 +656,82 @@ test('the scrub goes on after restarts that are more frequent than its interval'
   }
   assert.fail('the damage was not found');
 });
+
+/** Removes the last batches of a stopped broker's log. */
+function loseEnd(world: TrashWorld, id: number): void {
+  const disk = diskOf(world, id);
+  disk.remove(`${FOLDER}/${disk.list(FOLDER).findLast(name => name.endsWith('.log'))}`);
+}
+
+test('if all replicas lack their ends, the best log leads and skips all offsets that any replica had', async () => {
+  const world = await TrashWorld.start(3);
+  await world.create('orders', { 'min.insync.replicas': '1' });
+  await world.write('orders', 0, 39);
+  await stop(world, 4, 3);
+  await world.write('orders', 39, 40);
+  await stop(world, 2);
+  for (const id of [2, 4]) loseEnd(world, id);
+  await start(world, 2, 3);
+  await world.time.advance(60_000);
+  assert.equal(stateOf(world).hasLeader, false);
+  await start(world, 4);
+  await world.until(() => stateOf(world).isr.length === 3);
+  await world.time.advance(15_000);
+  assert.deepEqual(await lossesIn(world), ['3: offset 39']);
+  await world.write('orders', 40, 41);
+  assert.deepEqual(await world.read('orders'), [...numbered(0, 39), ...numbered(40, 41)]);
+  assert.equal(partitionOf(world, 2).log!.endOffset, 41n);
+});
+
+for (const victim of [2, 3, 4]) {
+  test(`with write caching, all brokers are killed and broker ${victim} loses its cache: no record is lost`, async () => {
+    const world = await TrashWorld.start(3);
+    await world.create('orders', { 'write.caching': 'true', 'min.insync.replicas': '2' });
+    await world.write('orders', 0, 10);
+    for (const machine of world.brokers) machine.kill();
+    world.machine(victim).disk.crash('drop-unsynced');
+    await start(world, 2, 3, 4);
+    await assertWhole(world, numbered(0, 10));
+  });
+}
+
+test('an only replica reports the committed records that its cache has lost, and goes on', async () => {
+  const world = await TrashWorld.start(1);
+  await world.create('orders', { 'write.caching': 'true' });
+  await world.write('orders', 0, 10);
+  await world.time.advance(6_000);
+  const [machine] = world.brokers;
+  machine!.kill();
+  machine!.disk.crash('drop-unsynced');
+  await start(world, machine!.id);
+  await world.write('orders', 10, 11);
+  assert.match((await lossesIn(world)).join(), /offsets \d to 9$/);
+  assert.equal(partitionOf(world, machine!.id).log!.endOffset, 11n);
+});
+
+test('an accepted gap expires with the records after it', async () => {
+  const world = await TrashWorld.start(1);
+  const { id } = world.brokers[0]!;
+  await world.create('orders');
+  await world.write('orders', 0, 40);
+  await stop(world, id);
+  await world.time.advance(600_000);
+  diskOf(world, id).remove(firstSegment(FOLDER));
+  await start(world, id);
+  await world.time.advance(2_000);
+  await acceptAll(world);
+  await world.applyRetention();
+  assert.equal(partitionOf(world, id).log!.logStartOffset, 0n);
+  await world.set({ type: 'topic', name: 'orders' }, 'retention.ms', '500000');
+  await world.applyRetention();
+  assert.equal(partitionOf(world, id).log!.logStartOffset, 40n);
+});
+
+test("no new topic is named like the brokers' files", async () => {
+  const world = await TrashWorld.start(1);
+  const messageOf = async (name: string) =>
+    (await world.createTopic(world.brokers[0]!.id, name)).errorMessage;
+  for (const name of ['.journal', '.JOURNAL', '.lock', '.lock-a'])
+    assert.match((await messageOf(name))!, /own files/);
+  for (const name of ['journal', '.journals', '.locks']) assert.equal(await messageOf(name), null);
+});

@@ -142,3 +142,11 @@ test('a pid file of a dead process is taken over', () => {
     [],
   );
 });
+
+test('the folder of a topic .lock is not taken for a socket', async () => {
+  const place = path.join(folder, 'topic');
+  fs.mkdirSync(path.join(place, '.lock-0'), { recursive: true });
+  const lock = await new NodeDisk().lockDirectory(place);
+  assert.ok(lock !== undefined && fs.existsSync(path.join(place, '.lock-0')));
+  lock.release();
+});

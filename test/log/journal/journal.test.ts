@@ -340,7 +340,7 @@ test('committed records that are lost with a ticket are reported', async () => {
   world.crash();
   world.disk.remove(`/data/events-0/${TICKET_FILE}`);
   await world.startWith();
-  assert.match(world.directories.damagedFiles[0]!.problem, /lacks the committed records from offset 2 on/);
+  assert.deepEqual(world.opened[0]!.damage.losses, [{ offset: 2n, endOffset: 3n }]);
 });
 
 test('a replay without room says how much it needs, and keeps the journal', async () => {
