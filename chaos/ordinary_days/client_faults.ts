@@ -69,6 +69,17 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       'After a failed request, producer/sendMessages.js gives the numbers of all its batches to the next send, even those of written batches. Seed 9',
   },
   {
+    name: 'kafkajs does not retry at a broker that has answered',
+    clients: ['kafkajs'],
+    kinds: ['lost'],
+    when: outcome =>
+      mayChangeLeaders(outcome) &&
+      hasRetriedByRight(outcome) &&
+      outcome.detail.includes('acknowledged without a place'),
+    evidence:
+      'producer/sendMessages.js skips each broker that has taken another part of the call, even if it now leads the refused partition. The result then lacks that partition. Traced in the log of seed 133, and not seen on Kafka',
+  },
+  {
     name: '@platformatic/kafka starts its sequence numbers again',
     clients: ['platformatic'],
     kinds: ['lost', 'stored twice'],
