@@ -131,6 +131,17 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     evidence: 'Seed 4',
   },
   {
+    name: 'kafka-python reports a refused connection while no broker runs',
+    clients: ['kafka-python'],
+    kinds: ['consumer error'],
+    when: outcome =>
+      outcome.detail.includes('ECONNREFUSED') &&
+      isAt(outcome, BROKER_DOWN) &&
+      (outcome.brokers === 1 || outcome.isTotalOutage === true),
+    evidence:
+      'After a failed look-up of the coordinator, ensure_coordinator_ready_async refreshes the metadata, and does not catch its failure',
+  },
+  {
     name: 'kafka-python stops sending when a retried batch expires',
     clients: ['kafka-python'],
     kinds: ['producer stands still'],

@@ -31,6 +31,10 @@ const withOffsets = (scene: Scene) => [...topicsOf(scene), '__consumer_offsets']
 const brokerOf = ({ stage: { nodes } }: Scene, choice: number) =>
   nodes.brokers[choice % nodes.brokers.length]!;
 
+/** The broker that runs during an outage, if any does. */
+export const survivorOf = ({ stage: { nodes } }: Scene, choice: number) =>
+  nodes.brokers.length === 1 ? undefined : nodes.brokers[choice];
+
 export const untilWhole = (scene: Scene): Promise<void> => scene.stage.untilInSync(withOffsets(scene));
 
 export async function createTopics(scene: Scene): Promise<void> {
@@ -137,8 +141,8 @@ export const EVENTS: Readonly<Record<Event, (scene: Scene, choice: number) => Pr
   },
 
   /** All brokers are down, or all but one. */
-  async outage({ stage: { nodes } }, choice) {
-    const down = nodes.brokers.filter((_, at) => nodes.brokers.length === 1 || at !== choice);
+  async outage(scene, choice) {
+    const down = scene.stage.nodes.brokers.filter(broker => broker !== survivorOf(scene, choice));
     await Promise.all(down.map(broker => broker.kill()));
     await sleep(OUTAGE_MS);
     await Promise.all(down.map(broker => broker.start()));
