@@ -139,7 +139,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       isAt(outcome, BROKER_DOWN) &&
       (outcome.brokers === 1 || outcome.isTotalOutage === true),
     evidence:
-      'After a failed look-up of the coordinator, ensure_coordinator_ready_async refreshes the metadata, and does not catch its failure',
+      'After a failed look-up of the coordinator, ensure_coordinator_ready_async refreshes the metadata, and does not catch its failure. On Kafka, 13 of 16 consumers raised it when all brokers were killed',
   },
   {
     name: 'kafka-python stops sending when a retried batch expires',

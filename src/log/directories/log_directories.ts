@@ -298,7 +298,7 @@ export class LogDirectories {
   /** The open logs that may have lacked acknowledged records at the start. */
   *suspectLogs(): Iterable<PartitionLog> {
     for (const log of this.#directories.flatMap(({ logs }) => [...logs.values()]))
- if (log.completeness !== 'complete') yield log;
+      if (log.completeness !== 'complete') yield log;
   }
 
   /**

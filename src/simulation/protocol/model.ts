@@ -3,7 +3,7 @@ import { PartitionRegistration } from '../../metadata/image/partition_registrati
 import { asLeaderEpoch, asNodeId, type NodeId, type Uuid } from '../../model/ids.ts';
 
 /** The events that may still happen. */
-export interface Budget {
+interface Budget {
   records: number;
   kills: number;
   /** Starts with fewer records than the replica had. */
