@@ -1,4 +1,4 @@
-import type { Trial } from './trial.ts';
+import type { ActionTrial, FileTrial } from './trial.ts';
 
 /* All exemptions of the file sweep. */
 
@@ -47,13 +47,13 @@ export const NEVER_FOUND: Readonly<Record<string, string>> = {
 };
 
 export interface Refusal {
-  readonly applies: (trial: Trial) => boolean;
+  readonly applies: (trial: FileTrial) => boolean;
   readonly reason: string;
   /** The operator's answer, after which the whole verdict applies. A single node's trial ends with the refusal. */
   readonly remedy: 'restart' | 'restore the file';
 }
 
-const isMetadataLog = ({ target }: Trial) =>
+const isMetadataLog = ({ target }: FileTrial) =>
   target.place === 'metadata' && (target.isFolder || ['*.log', '*.checkpoint'].includes(target.name));
 
 /** The trials in which the victim may end by itself, or refuse to serve. */
@@ -87,4 +87,21 @@ export const LIKE_TORN_WRITES = {
 export const FAIR_ALERTS: Readonly<Record<string, string>> = {
   // A later time in the file can't be told from a clock that has gone back. The alert reports no loss.
   '.trusted-time': 'ClockInDoubt',
+};
+
+const isLiveCopy = ({ action }: ActionTrial) => action === 'live-copy';
+
+/** What nodes can't know when all of them start from copies, and the trials in which the verdict allows for it. */
+export const CANNOT_KNOW = {
+  /**
+   * A log whose files agree on an earlier end looks like one that got no further records. Their loss needs no report
+   * unless a file of a copy shows that they existed (`copied_log.ts`). In all actions, only such offsets must stay unused.
+   */
+  laterRecords: isLiveCopy,
+  /** The same holds for the offsets that groups have committed during the trial. */
+  laterCommits: isLiveCopy,
+  /** Metadata that was copied before a topic was created again has the former topic, or none. The verdict follows it. */
+  laterTopic: isLiveCopy,
+  /** Without the journal a kill looks like a power cut, so the node may report a loss although it has all records. */
+  pageCacheSurvived: ({ action, timing }: ActionTrial) => action === 'no-dotfiles' && timing === 'kill',
 };

@@ -41,6 +41,11 @@ export function planUndo(path: string, disk: SimulatedDisk): Damage {
   return { path, text: 'restored', apply: mount => put(mount, path, entry) };
 }
 
+export function planReplacement(path: string, file: SimulatedFile): Damage {
+  const copy = file.copy();
+  return { path, text: 'replaced by another file', apply: mount => put(mount, path, copy) };
+}
+
 /** Acts as another program on the machine. */
 export function inflict(disk: SimulatedDisk, damages: readonly Damage[]): void {
   const mount = disk.mount(new SimulatedClock(disk.time));

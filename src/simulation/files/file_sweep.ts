@@ -1,16 +1,23 @@
 import process from 'node:process';
 import { crc32c } from '../../records/crc32c.ts';
 import { SeededRandom } from '../seeded_random.ts';
+import { ACTION_TRIALS, act } from './actions.ts';
 import { REFUSALS } from './exemptions.ts';
 import { type Damage, planDamage } from './file_faults.ts';
 import { pick } from './file_formats.ts';
 import { type FoundTarget, findTargets, topicAt } from './find_targets.ts';
+import { leaveLeftover, SECOND_SETTINGS } from './first_faults.ts';
 import { type PreparedDisks, prepareDisks } from './prepared_disks.ts';
 import { ReplicatedTrial, type TrialPlan } from './replicated_trial.ts';
+import { RestoredTrial } from './restored_trial.ts';
 import { type Layout, layoutOf, type SampleCluster } from './sample_cluster.ts';
 import { SingleTrial } from './single_trial.ts';
 import {
+  type ActionTrial,
+  ALL_SHAPES,
+  ALL_TIMINGS,
   FAULTS,
+  type FileTrial,
   type ListedName,
   nameOf,
   type Setting,
@@ -38,6 +45,11 @@ export interface Outcome {
   readonly transcript: () => readonly string[];
 }
 
+/** Harms the cluster at the moment of the damage, to show that the verdict notices. */
+type Plant = (cluster: SampleCluster) => void;
+
+const NO_DAMAGE = { damages: [], earlier: [], refusal: undefined };
+
 interface SweepOptions {
   readonly listedName: ListedName;
   /** Decides where files are truncated and flipped, which older copies are taken, and which trials a sample has. */
@@ -50,7 +62,7 @@ interface SweepOptions {
 export class FileSweep {
   readonly #options: SweepOptions;
   readonly #prepared = new Map<Layout, Promise<PreparedDisks>>();
-  readonly #trials = new Map<Setting, readonly Trial[]>();
+  readonly #trials = new Map<Setting, readonly FileTrial[]>();
 
   constructor(options: SweepOptions) {
     this.#options = options;
@@ -59,103 +71,148 @@ export class FileSweep {
   /** The trials whose names have all of these words. */
   async list(words: readonly string[] = []): Promise<Trial[]> {
     const trials: Trial[] = [];
-    for (const setting of settingsFor(words)) trials.push(...(await this.#trialsOf(setting, words)));
+    for (const group of this.#groupsFor(words)) trials.push(...(await group()));
     return trials;
   }
 
   /** Draws at most `count` different trials. It looks only at the settings that it draws. */
   async sample(count: number, words: readonly string[] = []): Promise<Trial[]> {
     const random = new SeededRandom(this.#options.seed);
-    const settings = settingsFor(words);
+    const groups = this.#groupsFor(words);
     const drawn: Trial[] = [];
-    while (drawn.length < count && settings.length > 0) {
-      const at = random.below(settings.length);
+    while (drawn.length < count && groups.length > 0) {
+      const at = random.below(groups.length);
       const trial = pick(
-        (await this.#trialsOf(settings[at]!, words)).filter(each => !drawn.includes(each)),
+        (await groups[at]!()).filter(each => !drawn.includes(each)),
         random,
       );
-      if (trial === undefined) settings.splice(at, 1);
+      if (trial === undefined) groups.splice(at, 1);
       else drawn.push(trial);
     }
     return drawn;
   }
 
-  async #trialsOf(setting: Setting, words: readonly string[]): Promise<Trial[]> {
+  /** One group for each setting, one for the second faults and one for the actions. Listing a setting takes a run. */
+  #groupsFor(words: readonly string[]): (() => Promise<Trial[]>)[] {
+    const matches = (trial: Trial) => words.every(word => nameOf(trial).split('/').includes(word));
+    const groupOf = (settings: readonly Setting[]) => async () => {
+      const trials: Trial[] = [];
+      for (const setting of settings)
+        if (mayMatch(setting, words)) trials.push(...(await this.#trialsOf(setting)));
+      return trials.filter(matches);
+    };
+    return [
+      ...SETTINGS.map(each => groupOf([each])),
+      groupOf(SECOND_SETTINGS),
+      async () => ACTION_TRIALS.filter(matches),
+    ];
+  }
+
+  async #trialsOf(setting: Setting): Promise<readonly FileTrial[]> {
     if (!this.#trials.has(setting)) {
-      const { scene, prepared } = await this.#newScene(setting);
-      await scene.setUp();
-      const trials = this.#targetsIn(scene, prepared)
+      const scene = await this.#newScene(setting);
+      await this.#runUpToDamage(scene);
+      const trials = this.#targetsIn(scene)
         .filter(({ target }) => setting.shape === 'single' || setting.isVoter === concernsQuorum(target))
         .flatMap(({ target, paths }) =>
           FAULTS.map(fault => ({ ...setting, target, fault })).filter(
-            trial => this.#plan(trial, paths, { scene, prepared }).damages.length > 0,
+            trial => this.#plan(trial, paths, scene).damages.length > 0,
           ),
         );
       this.#trials.set(setting, trials);
     }
-    return this.#trials
-      .get(setting)!
-      .filter(trial => words.every(word => nameOf(trial).split('/').includes(word)));
+    return this.#trials.get(setting)!;
   }
 
-  async #newScene(setting: Setting): Promise<Stage> {
+  async #newScene(setting: Setting): Promise<TrialScene> {
     const layout = layoutOf(setting);
     if (!this.#prepared.has(layout)) this.#prepared.set(layout, prepareDisks(layout));
-    const prepared = await this.#prepared.get(layout)!;
-    return { scene: new TrialScene(setting, prepared), prepared };
+    return new TrialScene(setting, await this.#prepared.get(layout)!);
   }
 
-  /** A file that only a stopped node has in its log directory can come back as an older copy. */
-  #targetsIn({ cluster }: TrialScene, { olderDisks }: PreparedDisks): FoundTarget[] {
+  /** @returns the first fault, if the setting has one */
+  async #runUpToDamage(scene: TrialScene): Promise<Damage[]> {
+    const { leftover, timing } = scene.setting;
+    await scene.setUp();
+    await scene.takeDown(timing);
+    return leftover === undefined
+      ? []
+      : leaveLeftover(scene, this.#options.listedName, this.#randomFor(leftover));
+  }
+
+  #targetsIn({ cluster, prepared, setting: { leftover } }: TrialScene): FoundTarget[] {
     const { listedName } = this.#options;
     const present = findTargets(cluster.victim.disk, listedName);
-    const gone = findTargets(olderDisks.at(-1)!, listedName).filter(
+    if (leftover !== undefined) {
+      // Of the leftover folders, a start reads the files only in this one.
+      const isLeft = (path: string, name: string) => name === leftover || path.includes('/repair.ready/');
+      return present.map(({ paths, target }) => ({
+        target,
+        paths: paths.filter(path => isLeft(path, target.name)),
+      }));
+    }
+    // A file that only a stopped node has in its log directory can come back as an older copy.
+    const gone = findTargets(prepared.olderDisks.at(-1)!, listedName).filter(
       ({ target }) => target.place === 'root' && !present.some(each => each.target.name === target.name),
     );
     return [...present, ...gone];
   }
 
+  #randomFor(name: string): SeededRandom {
+    return new SeededRandom(this.#options.seed * 2 ** 32 + crc32c(Buffer.from(name)));
+  }
+
   #plan(
-    trial: Trial,
+    trial: FileTrial,
     paths: readonly string[],
-    { scene, prepared }: Stage,
-  ): { damages: Damage[]; random: SeededRandom } {
-    const { seed, topic } = this.#options;
-    const random = new SeededRandom(seed * 2 ** 32 + crc32c(Buffer.from(nameOf(trial))));
-    const { olderDisks } = prepared;
-    const where = { disk: scene.cluster.victim.disk, olderDisks, random };
+    { cluster, prepared }: TrialScene,
+  ): Omit<TrialPlan, 'earlier'> {
+    const { topic } = this.#options;
+    const random = this.#randomFor(nameOf(trial));
+    const where = { disk: cluster.victim.disk, olderDisks: prepared.olderDisks, random };
     const damages = paths
       .flatMap(path => planDamage(trial.fault, path, where) ?? [])
       .filter(
         ({ path }) => topic === undefined || trial.target.place !== 'partition' || topicAt(path) === topic,
       );
-    return { damages, random };
+    return { damages, random, refusal: REFUSALS.find(({ applies }) => applies(trial)) };
   }
 
   run(trial: Trial): Promise<Outcome> {
-    return this.#judge(trial, stage => {
+    if ('action' in trial) return this.runAction(trial);
+    return this.#judge(trial, async scene => {
+      const earlier = await this.#runUpToDamage(scene);
       const key = JSON.stringify(trial.target);
-      const { paths } = this.#targetsIn(stage.scene, stage.prepared).find(
-        each => JSON.stringify(each.target) === key,
-      )!;
-      return { ...this.#plan(trial, paths, stage), refusal: REFUSALS.find(({ applies }) => applies(trial)) };
+      const { paths } = this.#targetsIn(scene).find(each => JSON.stringify(each.target) === key)!;
+      await runVerdict(scene, { ...this.#plan(trial, paths, scene), earlier });
     });
   }
 
-  /**
-   * Runs the steps and the verdict of a setting without any damage.
-   * @param plant may harm the cluster at the moment of the damage, to show that the verdict notices
-   */
-  runControl(setting: Setting, plant?: (cluster: SampleCluster) => void): Promise<Outcome> {
-    return this.#judge(setting, ({ scene }) => {
+  /** Runs the steps and the verdict of a setting without any damage. */
+  runControl(setting: Setting, plant?: Plant): Promise<Outcome> {
+    return this.#judge(setting, async scene => {
+      const earlier = await this.#runUpToDamage(scene);
       plant?.(scene.cluster);
-      return { damages: [], random: new SeededRandom(this.#options.seed), refusal: undefined };
+      await runVerdict(scene, { ...NO_DAMAGE, earlier, random: new SeededRandom(this.#options.seed) });
     });
   }
 
-  async #judge(setting: Setting, planOf: (stage: Stage) => TrialPlan): Promise<Outcome> {
-    const stage = await this.#newScene(setting);
-    const { scene } = stage;
+  runAction(trial: ActionTrial, plant?: Plant): Promise<Outcome> {
+    return this.#judge(trial, async scene => {
+      const random = this.#randomFor(nameOf(trial));
+      await scene.setUp();
+      await act(scene, trial, random);
+      const hasIntactReplicas = scene.victims.length < scene.cluster.world.brokers.length;
+      const verdict = hasIntactReplicas
+        ? new ReplicatedTrial(scene, { ...NO_DAMAGE, random })
+        : new RestoredTrial(scene, trial);
+      plant?.(scene.cluster);
+      await verdict.run();
+    });
+  }
+
+  async #judge(setting: Setting, steps: (scene: TrialScene) => Promise<void>): Promise<Outcome> {
+    const scene = await this.#newScene(setting);
     const { world } = scene.cluster;
     const rejected = (error: unknown) => world.fail('A rejected promise was not handled', error);
     process.on('unhandledRejection', rejected);
@@ -165,8 +222,7 @@ export class FileSweep {
     };
     let violation: string | undefined;
     try {
-      await scene.setUp();
-      await new (setting.shape === 'single' ? SingleTrial : ReplicatedTrial)(scene, planOf(stage)).run();
+      await steps(scene);
     } catch (error) {
       violation = (world.violation ?? (error as Error)).message;
     }
@@ -181,9 +237,8 @@ export class FileSweep {
   }
 }
 
-interface Stage {
-  readonly scene: TrialScene;
-  readonly prepared: PreparedDisks;
+function runVerdict(scene: TrialScene, plan: TrialPlan): Promise<void> {
+  return new (scene.setting.shape === 'single' ? SingleTrial : ReplicatedTrial)(scene, plan).run();
 }
 
 /** The victim is a voter in the trials of these files. Other trials are cheaper with a single controller. */
@@ -191,8 +246,14 @@ function concernsQuorum({ name, place }: Target): boolean {
   return place === 'metadata' || name === 'meta.properties';
 }
 
-function settingsFor(words: readonly string[]): Setting[] {
-  const fits = (all: readonly string[], own: string) =>
-    words.every(word => word === own || !all.includes(word));
-  return SETTINGS.filter(({ shape, timing }) => fits(SHAPES, shape) && fits(TIMINGS, timing));
+/** Whether the names of a setting's trials can have these words. */
+function mayMatch({ leftover, shape, timing }: Setting, words: readonly string[]): boolean {
+  const fits = (all: readonly string[], own: readonly string[]) =>
+    words.every(word => own.includes(word) || !all.includes(word));
+  const places = ['root', 'metadata', 'partition', 'aside'];
+  return (
+    fits(ALL_SHAPES, [shape]) &&
+    fits(ALL_TIMINGS, [timing]) &&
+    fits([...places, 'second', 'action'], leftover === undefined ? places : ['second'])
+  );
 }

@@ -2,7 +2,7 @@ import type { SimulatedDisk } from '../simulated_disk.ts';
 import { SimulatedDirectory } from '../simulated_namespace.ts';
 import type { ListedName, Target } from './trial.ts';
 
-const LOG_DIRECTORY = '/data';
+export const LOG_DIRECTORY = '/data';
 const METADATA_FOLDER = '__cluster_metadata-0';
 const OFFSET_DIGITS = 20;
 /** These files go by the position of their segment, since not every segment has all of them. */
@@ -58,6 +58,8 @@ function positionsOf(name: string, names: readonly string[]): Target['position']
   if (at === 0) return ['first'];
   return at === offsets.length >> 1 ? ['middle'] : [];
 }
+
+export const folderOf = (topic: string): string => `${LOG_DIRECTORY}/${topic}-0`;
 
 /** The topic of a path in a partition's folder. */
 export function topicAt(path: string): string | undefined {

@@ -50,6 +50,7 @@ export class PartitionReading {
   async run(isThorough: boolean): Promise<void> {
     const { committedEnd, log } = this.#options;
     const task = this.#task;
+    log?.served.clear();
     const committed = this.#promised.filter(({ state }) => state === 'committed');
     const end = log === undefined ? committedEnd : (this.#promised.at(-1)?.offset ?? -1n) + 1n;
     const earliest = await this.#lookUp(EARLIEST_TIMESTAMP);
@@ -179,6 +180,7 @@ export class PartitionReading {
     );
     if (skipped !== undefined) task.found('missing', `the record at ${skipped.offset} is skipped`);
     for (const each of served) this.#served.add(each);
+    for (const each of this.#promised) if (served.has(each.offset)) log!.served.add(each);
     return records.position;
   }
 

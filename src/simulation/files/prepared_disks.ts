@@ -5,7 +5,7 @@ import { orThrow } from '../../model/failure.ts';
 import { asOffset } from '../../model/ids.ts';
 import type { SimulatedDisk } from '../simulated_disk.ts';
 import type { SimulatedStore } from '../store/simulated_store.ts';
-import type { Promises } from './promises.ts';
+import { emptyLog, type Promises } from './promises.ts';
 import { type Layout, PARTITION, SampleCluster, SETTLE_MS } from './sample_cluster.ts';
 import { INTERNAL_TOPICS, MAINTENANCE_MS, SMALL_SEGMENTS } from './sample_topics.ts';
 import { SampleWriter } from './sample_writer.ts';
@@ -40,7 +40,7 @@ export async function prepareDisks(layout: Layout): Promise<PreparedDisks> {
   const cluster = new SampleCluster(layout, 1);
   const { admin, topics, victim, world } = cluster;
   const promises: Promises = {
-    logs: new Map(topics.map(({ name }) => [name, { records: [], startOffset: 0n, unanswered: new Set() }])),
+    logs: new Map(topics.map(({ name }) => [name, emptyLog()])),
     commits: [],
     committedEnds: new Map(),
     rounds: 0,
@@ -54,22 +54,21 @@ export async function prepareDisks(layout: Layout): Promise<PreparedDisks> {
     }
     await cluster.sleep(2 * MAINTENANCE_MS);
   };
-  const named = (kind: string) => topics.filter(topic => topic.kind === kind).map(({ name }) => name);
 
   await cluster.start(world.nodes);
-  const assignments = [world.brokers.map(({ id }) => id)];
-  const created = topics.map(topic => ({ ...topic, partitionCount: -1, replicationFactor: -1, assignments }));
-  for (const { failure } of orThrow(await cluster.run('a creation', createTopics(admin, created))))
-    orThrow(failure);
+  await create(cluster, [...promises.logs.keys()]);
   // Retention waits until the old records share a segment with young ones.
-  await configure(cluster, named('aging'), { 'retention.ms': '-1' });
-  await configure(cluster, named('table'), { 'delete.retention.ms': '0', 'min.cleanable.dirty.ratio': '0' });
+  await configure(cluster, cluster.named('aging'), { 'retention.ms': '-1' });
+  await configure(cluster, cluster.named('table'), {
+    'delete.retention.ms': '0',
+    'min.cleanable.dirty.ratio': '0',
+  });
   await writeUntil(ROUNDS.untilInternalTopics);
   await configure(cluster, INTERNAL_TOPICS, SMALL_SEGMENTS);
   await writeUntil(ROUNDS.untilCompaction);
   await writeUntil(ROUNDS.untilRestart);
-  await configure(cluster, named('aging'), { 'retention.ms': undefined });
-  await configure(cluster, named('table'), {
+  await configure(cluster, cluster.named('aging'), { 'retention.ms': undefined });
+  await configure(cluster, cluster.named('table'), {
     'delete.retention.ms': undefined,
     'min.cleanable.dirty.ratio': undefined,
   });
@@ -81,7 +80,7 @@ export async function prepareDisks(layout: Layout): Promise<PreparedDisks> {
   await cluster.start([victim]);
   await cluster.untilInSync();
   await cluster.elect(victim);
-  for (const topic of named('plain')) {
+  for (const topic of cluster.named('plain')) {
     const point = { topic, partition: PARTITION, offset: asOffset(DELETED_END) };
     for (const result of (await cluster.run('a deletion', deleteRecords(admin, [point]))).values())
       orThrow(result);
@@ -89,7 +88,7 @@ export async function prepareDisks(layout: Layout): Promise<PreparedDisks> {
   }
   await writeUntil(ROUNDS.all);
   // The next producer aborts the open transaction.
-  for (const topic of named('payments'))
+  for (const topic of cluster.named('payments'))
     for (const record of promises.logs.get(topic)!.records)
       if (record.state === 'optional') record.state = 'aborted';
   await cluster.untilInSync();
@@ -99,8 +98,19 @@ export async function prepareDisks(layout: Layout): Promise<PreparedDisks> {
   return { layout, nowMs: world.time.nowMs, disks, objects: world.store.objects, promises, olderDisks };
 }
 
+/** Creates these of the sample's topics. */
+export async function create(cluster: SampleCluster, names: readonly string[]): Promise<void> {
+  const { admin, topics, world } = cluster;
+  const assignments = [world.brokers.map(({ id }) => id)];
+  const created = topics
+    .filter(({ name }) => names.includes(name))
+    .map(topic => ({ ...topic, partitionCount: -1, replicationFactor: -1, assignments }));
+  for (const { failure } of orThrow(await cluster.run('a creation', createTopics(admin, created))))
+    orThrow(failure);
+}
+
 /** @param configs undefined brings back a default */
-async function configure(
+export async function configure(
   cluster: SampleCluster,
   topics: readonly string[],
   configs: Readonly<Record<string, string | undefined>>,

@@ -18,6 +18,14 @@ export interface PromisedLog {
   readonly unanswered: Set<string>;
   /** An offset that was acknowledged for two records. */
   reusedOffset?: bigint;
+  /** The records that the last reader has got. */
+  readonly served: Set<WrittenRecord>;
+  /** The records before this offset were only in the tier when the trial began. */
+  tieredEnd: bigint;
+}
+
+export function emptyLog(): PromisedLog {
+  return { records: [], startOffset: 0n, unanswered: new Set(), served: new Set(), tieredEnd: 0n };
 }
 
 /** An offset that a group has sent for a topic. Later ones are higher. */
@@ -30,7 +38,7 @@ interface Commit {
 
 export interface Promises {
   /** By name, for the topics that clients write. */
-  readonly logs: ReadonlyMap<string, PromisedLog>;
+  readonly logs: Map<string, PromisedLog>;
   readonly commits: Commit[];
   /** By topic, also the internal ones: the high watermark before the damage. */
   readonly committedEnds: Map<string, bigint>;

@@ -15,6 +15,8 @@ const COMPARE_EVERY_MS = 250;
 
 export interface TrialPlan {
   readonly damages: readonly Damage[];
+  /** The first of two faults, which the victim has already met. */
+  readonly earlier: readonly Damage[];
   readonly refusal: Refusal | undefined;
   readonly random: SeededRandom;
 }

@@ -18,18 +18,19 @@ export const PARTITION = asPartitionIndex(0);
 export const SETTLE_MS = 30_000;
 const RETRY_MS = 250;
 
-/** The controllers keep their majority without the brokers, so that each broker can serve alone. */
+/** With one victim of three, the controllers keep their majority without the brokers, so that each broker can serve alone. */
 const LAYOUTS = {
   broker: { combined: 0, controllers: 1, brokers: 3 },
   voter: { combined: 1, controllers: 2, brokers: 2 },
   single: { combined: 1, controllers: 0, brokers: 0 },
+  all: { combined: 3, controllers: 0, brokers: 0 },
 };
 const SPEED = { latencyMs: 0.2, diskSyncMs: 0.2, diskReadMs: 0.1, diskCapacityBytes: 2 ** 40 };
 
 export type Layout = keyof typeof LAYOUTS;
 
 export function layoutOf({ shape, isVoter }: Setting): Layout {
-  if (shape === 'single') return 'single';
+  if (shape === 'single' || shape === 'all') return shape;
   return isVoter ? 'voter' : 'broker';
 }
 
@@ -72,6 +73,11 @@ export class SampleCluster {
     return node === this.victim ? 'the victim' : node.name;
   }
 
+  /** The names of the topics of these kinds. */
+  named(...kinds: readonly SampleTopic['kind'][]): string[] {
+    return this.topics.filter(({ kind }) => kinds.includes(kind)).map(({ name }) => name);
+  }
+
   /** The newest metadata of a node that serves. */
   get #image(): MetadataImage | undefined {
     let newest: MetadataImage | undefined;
@@ -80,6 +86,11 @@ export class SampleCluster {
       if (image !== undefined && image.lastOffset > (newest?.lastOffset ?? -1n)) newest = image;
     }
     return newest;
+  }
+
+  /** Empty if there is no such topic. */
+  idOf(topic: string): string {
+    return this.#image?.topics.byName(topic)?.id ?? '';
   }
 
   stateOf(topic: string): PartitionRegistration | undefined {

@@ -10,6 +10,8 @@ export const MAINTENANCE_MS = 1_000;
 
 /** About four batches in a segment, and an index entry for each but the first. */
 export const SMALL_SEGMENTS = { 'internal.segment.bytes': '700', 'index.interval.bytes': '1' };
+/** No such segment has more records. */
+export const SEGMENT_RECORDS = 12;
 
 const CONFIGS = {
   /** DeleteRecords has ended inside of a batch of the second segment. */

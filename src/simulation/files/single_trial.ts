@@ -10,7 +10,7 @@ import { MAINTENANCE_MS } from './sample_topics.ts';
 import type { TrialScene } from './trial_scene.ts';
 
 /** Alerts that need no duration have fired after this time. */
-const ALERTED_MS = 11_000;
+export const ALERTED_MS = 11_000;
 const REPORT_EVERY_MS = 2_000;
 
 /**
@@ -21,6 +21,7 @@ export class SingleTrial {
   readonly #scene: TrialScene;
   readonly #cluster: SampleCluster;
   readonly #plan: TrialPlan;
+  readonly #damages: TrialPlan['damages'];
   /** The topics whose records were damaged, and not only files that can be rebuilt. */
   readonly #hit: readonly string[];
   #hasRefused = false;
@@ -29,7 +30,8 @@ export class SingleTrial {
     this.#scene = scene;
     this.#cluster = scene.cluster;
     this.#plan = plan;
-    this.#hit = plan.damages.flatMap(({ path }) => (/(\.log|-\d+)$/.test(path) && topicAt(path)) || []);
+    this.#damages = [...plan.earlier, ...plan.damages];
+    this.#hit = this.#damages.flatMap(({ path }) => (/(\.log|-\d+)$/.test(path) && topicAt(path)) || []);
     scene.cluster.victimEnded = () => {
       this.#hasRefused = plan.refusal !== undefined;
       return this.#hasRefused;
@@ -61,9 +63,9 @@ export class SingleTrial {
   /** The node's report, without the alerts that name a damaged file, or are fair after this damage. */
   async #readReport(): Promise<NodeReport> {
     const report = await readReport(this.#cluster.victim);
-    const fair = this.#plan.damages.map(({ path }) => FAIR_ALERTS[path.slice(path.lastIndexOf('/') + 1)]);
+    const fair = this.#damages.map(({ path }) => FAIR_ALERTS[path.slice(path.lastIndexOf('/') + 1)]);
     const namesDamage = (name: string, text: string) =>
-      name === 'DamagedFiles' && this.#plan.damages.some(({ path }) => text.includes(` found ${path}`));
+      name === 'DamagedFiles' && this.#damages.some(({ path }) => text.includes(` found ${path}`));
     const reasons = report.health.reasons.filter(({ what }) => !fair.includes(what));
     const isExcused =
       reasons.length < report.health.reasons.length && reasons.every(({ status }) => status === 'green');
@@ -124,7 +126,7 @@ function misreport(
 }
 
 /** An alert about the whole node explains why a partition is unavailable, but not that it lacks records. */
-function tellsOf({ labels: { topic }, text }: Alert, { kind, topics }: Finding): boolean {
+export function tellsOf({ labels: { topic }, text }: Alert, { kind, topics }: Finding): boolean {
   if (topic !== undefined) return topics.includes(topic);
   return kind === 'unavailable' || topics.some(each => text.includes(each));
 }

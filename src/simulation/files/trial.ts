@@ -2,7 +2,8 @@ import { crc32c } from '../../records/crc32c.ts';
 
 /*
  * A trial of the file sweep damages one kind of file on one disk, that of the victim, in every folder that has such a file.
- * Its name says everything else: `last/kill/partition/.log/middle/removed`.
+ * Its name says everything else: `last/kill/partition/.log/middle/removed`. Other trials do what people do with
+ * files: `single/stop/action/two-passes/instant/compacted`.
  */
 
 export const SHAPES = [
@@ -39,8 +40,28 @@ export const FAULTS = [
   'older',
 ] as const;
 
-type Shape = (typeof SHAPES)[number];
-type Timing = (typeof TIMINGS)[number];
+export type Action =
+  /** The directory of the running node is copied file by file. */
+  | 'live-copy'
+  /** After a clean stop it is copied again over the first copy, as by rsync without `--delete`. */
+  | 'two-passes'
+  /** `cp -r data/* new/` */
+  | 'no-dotfiles'
+  /** The folders of all but the internal topics are replaced by older copies. */
+  | 'older-folder'
+  /** The oldest segment of a topic is removed with its indexes. */
+  | 'freed-space';
+
+/** What happens during an action, besides writes: nothing, a compaction, or a topic is deleted and created again. */
+export const INTERLUDES = ['plain', 'compacted', 'recreated'] as const;
+
+/** Only actions have the shape `all`, in which each of three nodes is a victim, and the timing `power-cut`. */
+export const ALL_SHAPES = [...SHAPES, 'all'] as const;
+export const ALL_TIMINGS = [...TIMINGS, 'power-cut'] as const;
+
+type Shape = (typeof ALL_SHAPES)[number];
+type Timing = (typeof ALL_TIMINGS)[number];
+export type Interlude = (typeof INTERLUDES)[number];
 export type Fault = (typeof FAULTS)[number];
 
 /** The cluster of a trial, and the moment of its damage. */
@@ -49,6 +70,8 @@ export interface Setting {
   readonly timing: Timing;
   /** Whether the victim is also a controller. */
   readonly isVoter: boolean;
+  /** For a second fault: the listed name that the first one has left, and that is damaged now. */
+  readonly leftover?: string;
 }
 
 /** A kind of file or folder. */
@@ -62,24 +85,40 @@ export interface Target {
   readonly position?: 'first' | 'middle' | 'active';
 }
 
-export interface Trial extends Setting {
+export interface FileTrial extends Setting {
   readonly target: Target;
   readonly fault: Fault;
 }
+
+export interface ActionTrial extends Setting {
+  readonly action: Action;
+  readonly variant: string | undefined;
+  readonly interlude: Interlude;
+}
+
+export type Trial = FileTrial | ActionTrial;
 
 /** The entry in the list of file names for a name on a disk; the name itself if there is none. */
 export type ListedName = (name: string) => string;
 
 /** The words need no quotes in a shell. */
-export function nameOf({ shape, timing, target, fault }: Trial): string {
-  const { place, name, isFolder, position } = target;
-  const isPlace = isFolder && place !== 'aside';
-  const file = isPlace ? 'folder' : name.replace(/^\*-?|-$/g, '');
-  return [shape, timing, place, file, position ?? [], fault].flat().join('/');
+export function nameOf(trial: Trial): string {
+  return [trial.shape, trial.timing, ...kindOf(trial)].join('/');
 }
 
+function kindOf(trial: Trial): string[] {
+  if ('action' in trial) return ['action', trial.action, trial.variant ?? [], trial.interlude].flat();
+  const { fault, leftover, target } = trial;
+  const { place, name, isFolder, position = [] } = target;
+  if (leftover !== undefined)
+    return ['second', wordFor(leftover), name === leftover ? [] : wordFor(name), position, fault].flat();
+  return [place, isFolder && place !== 'aside' ? 'folder' : wordFor(name), position, fault].flat();
+}
+
+const wordFor = (listedName: string) => listedName.replace(/^\*-?|-$/g, '');
+
 /** Divides the trials. With three shards, each has every file and fault once in each shape, at three different moments. */
-export function shardOf({ shape, timing, target, fault }: Trial, count: number): number {
-  const kind = crc32c(Buffer.from(JSON.stringify([target, fault])));
-  return (kind + SHAPES.indexOf(shape) + TIMINGS.indexOf(timing)) % count;
+export function shardOf(trial: Trial, count: number): number {
+  const kind = crc32c(Buffer.from(kindOf(trial).join()));
+  return (kind + ALL_SHAPES.indexOf(trial.shape) + ALL_TIMINGS.indexOf(trial.timing)) % count;
 }

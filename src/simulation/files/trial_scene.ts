@@ -1,9 +1,10 @@
 import type { SeededRandom } from '../seeded_random.ts';
+import type { WorldNode } from '../world/world_node.ts';
 import type { Finding } from './errand.ts';
 import { LIKE_TORN_WRITES } from './exemptions.ts';
 import { type Damage, inflict } from './file_faults.ts';
 import { loadDisks, type PreparedDisks, writeRound } from './prepared_disks.ts';
-import type { Promises } from './promises.ts';
+import type { PromisedLog, Promises } from './promises.ts';
 import { SampleCluster } from './sample_cluster.ts';
 import { SampleReader } from './sample_reader.ts';
 import { SampleWriter } from './sample_writer.ts';
@@ -23,34 +24,60 @@ export interface Visit {
 export class TrialScene {
   readonly cluster: SampleCluster;
   readonly setting: Setting;
-  readonly #prepared: PreparedDisks;
-  readonly #promises: Promises;
+  readonly prepared: PreparedDisks;
+  readonly promises: Promises;
+  readonly victims: readonly WorldNode[];
+  /** By topic id, also for deleted topics. */
+  readonly logsById = new Map<string, PromisedLog>();
   readonly #reader: SampleReader;
   #writer: SampleWriter;
 
   constructor(setting: Setting, prepared: PreparedDisks) {
     this.setting = setting;
     this.cluster = new SampleCluster(prepared.layout, 2);
-    this.#prepared = prepared;
-    this.#promises = structuredClone(prepared.promises);
-    this.#reader = new SampleReader(this.cluster, this.#promises);
-    this.#writer = new SampleWriter(this.cluster, this.#promises);
+    this.victims = setting.shape === 'all' ? this.cluster.world.nodes : [this.cluster.victim];
+    this.prepared = prepared;
+    this.promises = structuredClone(prepared.promises);
+    this.#reader = new SampleReader(this.cluster, this.promises);
+    this.#writer = new SampleWriter(this.cluster, this.promises);
   }
 
-  /** Runs up to the moment of the damage. */
+  /** Starts the cluster, and writes once with the victim in its role. */
   async setUp(): Promise<void> {
-    const { cluster, setting } = this;
-    await loadDisks(cluster, this.#prepared);
+    const { cluster, promises } = this;
+    await loadDisks(cluster, this.prepared);
     await cluster.start(cluster.world.nodes);
     await this.#chooseController();
     await cluster.untilInSync();
     await this.giveRole();
-    await writeRound(cluster, this.#writer);
-    await cluster.sleep(LIKE_TORN_WRITES.newestWritesMs);
-    await cluster.untilInSync();
-    for (const topic of cluster.topicNames)
-      this.#promises.committedEnds.set(topic, cluster.replicaAt(cluster.victim, topic)!.log!.highWatermark);
-    if (setting.timing !== 'running') await this.takeDown(setting.timing);
+    await this.write();
+    await this.settle();
+    const logOf = (topic: string) => cluster.replicaAt(cluster.victim, topic)!.log!;
+    for (const topic of cluster.topicNames) promises.committedEnds.set(topic, logOf(topic).highWatermark);
+    for (const topic of cluster.named('tiered'))
+      promises.logs.get(topic)!.tieredEnd = logOf(topic).localLogStartOffset;
+  }
+
+  /** Runs a round of writes. @throws if one fails */
+  write(): Promise<void> {
+    return writeRound(this.cluster, this.#writer);
+  }
+
+  /** Waits until all replicas have the last writes, and have noted that in their files. */
+  async settle(): Promise<void> {
+    await this.cluster.sleep(LIKE_TORN_WRITES.newestWritesMs);
+    await this.cluster.untilInSync();
+    this.noteTopicIds();
+  }
+
+  noteTopicIds(): void {
+    for (const [topic, log] of this.promises.logs) this.logsById.set(this.cluster.idOf(topic), log);
+  }
+
+  /** Restarts the applications that write. */
+  renewWriter(): void {
+    this.#writer.close();
+    this.#writer = new SampleWriter(this.cluster, this.promises);
   }
 
   /** A victim that votes has the same role in the quorum as in the partitions. */
@@ -75,18 +102,22 @@ export class TrialScene {
     await this.cluster.elect(this.setting.shape === 'follower' ? others[0]! : victim);
   }
 
-  /** Ends the victim's process. In the shape `last` the other brokers stop before it, and so do the other voters. */
-  async takeDown(how: 'stop' | 'kill'): Promise<void> {
+  /** Ends the victims' processes. In the shape `last` the other brokers stop before it, and so do the other voters. */
+  async takeDown(how: Setting['timing']): Promise<void> {
+    if (how === 'running') return;
     const { cluster, setting } = this;
     const { others, victim, world } = cluster;
     if (setting.shape === 'last') {
       const voters = setting.isVoter ? world.controllers.filter(node => node !== victim) : [];
       for (const node of [...others, ...voters]) await cluster.stop(node);
     }
-    if (how === 'stop') await cluster.stop(victim);
-    else {
-      world.trace.note('operator', 'kills', { node: victim.id });
-      victim.kill();
+    for (const node of this.victims) {
+      if (how === 'stop') await cluster.stop(node);
+      else {
+        world.trace.note('operator', 'kills', { node: node.id });
+        node.kill();
+        if (how === 'power-cut') node.disk.crash('drop-unsynced');
+      }
     }
   }
 
@@ -121,10 +152,7 @@ export class TrialScene {
     await meanwhile?.();
     await cluster.world.runUntil(() => errand.isDone || errand.findings.some(isFatal), PAUSE_MS);
     const findings = errand.end();
-    if (writes && findings.some(({ kind }) => kind === 'unavailable')) {
-      this.#writer.close();
-      this.#writer = new SampleWriter(cluster, this.#promises);
-    }
+    if (writes && findings.some(({ kind }) => kind === 'unavailable')) this.renewWriter();
     return findings;
   }
 }
