@@ -42,7 +42,8 @@ ${PROFILE_USAGE}
 
 npm run sim -- --files [WORD…] [OPTIONS]
   damages each kind of file on one disk in each way. WORDs select trials by their names, as in
-  last/kill/partition/.log/middle/removed. A single trial shows its trace if it fails.
+  last/kill/partition/.log/middle/removed. The word "action" selects copies and restores by people, and
+  "second" the trials with two faults. A single trial shows its trace if it fails.
   --list            prints the names only
   --seed N          where files are cut and flipped, and which trials a sample has (1)
   --sample N        so many trials, drawn by the seed

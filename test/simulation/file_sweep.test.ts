@@ -4,9 +4,18 @@ import { ALL_NAMES, listedName } from '../../src/simulation/file_names.ts';
 import { NEVER_FOUND } from '../../src/simulation/files/exemptions.ts';
 import { drawFlips } from '../../src/simulation/files/file_formats.ts';
 import { FileSweep } from '../../src/simulation/files/file_sweep.ts';
+import { SECOND_SETTINGS } from '../../src/simulation/files/first_faults.ts';
 import { FAULTS } from '../../src/simulation/files/trial.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
-import { assertPassed, claimLoss, forgeValue, removeSegment } from './planted_faults.ts';
+import {
+  actionNamed,
+  assertPassed,
+  claimLoss,
+  fileTrials,
+  forgeValue,
+  removeSegment,
+  silenceAlerts,
+} from './planted_faults.ts';
 
 /* file_sweep.long.test.ts has the settings with three replicas. */
 
@@ -14,11 +23,12 @@ const sweep = new FileSweep({ listedName, seed: 1 });
 const SINGLE = { shape: 'single', timing: 'stop', isVoter: true } as const;
 
 test('each listed name has trials or an exemption, and each file on the disk is listed', async () => {
-  const trials = await sweep.list(['single']);
+  const trials = await fileTrials(sweep, ['single']);
   const found = new Set(trials.map(({ target }) => target.name));
+  for (const { leftover } of SECOND_SETTINGS) found.add(leftover!);
   assert.deepEqual([...found, ...Object.keys(NEVER_FOUND)].sort(), [...ALL_NAMES].sort());
   for (const position of ['first', 'middle', 'active']) {
-    const faults = (await sweep.list(['single', 'kill', 'partition', '.log', position])).map(
+    const faults = (await fileTrials(sweep, ['single', 'kill', 'partition', '.log', position])).map(
       ({ fault }) => fault,
     );
     assert.deepEqual(faults, FAULTS, position);
@@ -43,13 +53,9 @@ test('a single node fails for a wrong record', async () => {
 });
 
 test('a single node fails for a loss without an alert', async () => {
-  const { violation } = await sweep.runControl(SINGLE, ({ victim, world }) => {
-    world.setProperties(victim.id, [
-      'alert.damaged.records.severity=off',
-      'alert.damaged.files.severity=off',
-      'alert.offline.partitions.severity=off',
-    ]);
-    removeSegment(victim);
+  const { violation } = await sweep.runControl(SINGLE, cluster => {
+    silenceAlerts(cluster);
+    removeSegment(cluster.victim);
   });
   assert.match(violation!, /not reported .* plain1/);
 });
@@ -57,6 +63,18 @@ test('a single node fails for a loss without an alert', async () => {
 test('a single node fails for an alert without a loss', async () => {
   const { violation } = await sweep.runControl(SINGLE, ({ victim }) => claimLoss(victim));
   assert.match(violation!, /false alarm: DamagedRecords: plain1-0/);
+});
+
+const WHOLE_COPY = actionNamed('single/stop/action/no-dotfiles/plain');
+const OLDER_FOLDER = actionNamed('single/stop/action/older-folder/cold/plain');
+
+test('a single node passes with a whole copy, and with older folders', async () => {
+  for (const trial of [WHOLE_COPY, OLDER_FOLDER]) assertPassed(await sweep.run(trial));
+});
+
+test('a live copy gives the same run each time', async () => {
+  const trial = actionNamed('single/kill/action/live-copy/folders1/plain');
+  assert.equal((await sweep.run(trial)).hash, (await sweep.run(trial)).hash);
 });
 
 test('a flip leaves a text well-formed', () => {

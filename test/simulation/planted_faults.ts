@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { crc32c } from '../../src/records/crc32c.ts';
+import { ACTION_TRIALS } from '../../src/simulation/files/actions.ts';
 import { inflict } from '../../src/simulation/files/file_faults.ts';
-import type { Outcome } from '../../src/simulation/files/file_sweep.ts';
+import type { FileSweep, Outcome } from '../../src/simulation/files/file_sweep.ts';
+import type { SampleCluster } from '../../src/simulation/files/sample_cluster.ts';
+import { type ActionTrial, type FileTrial, nameOf } from '../../src/simulation/files/trial.ts';
 import { segmentFilesOf } from '../../src/simulation/simulated_log_files.ts';
 import { batchesIn } from '../../src/simulation/stored_batches.ts';
 import type { WorldNode } from '../../src/simulation/world/world_node.ts';
@@ -14,6 +17,36 @@ const CHECKED_FROM = 21;
 
 export function assertPassed({ transcript, violation }: Outcome): void {
   if (violation !== undefined) assert.fail(`${transcript().slice(-40).join('\n')}\n${violation}`);
+}
+
+export async function fileTrials(sweep: FileSweep, words: readonly string[]): Promise<FileTrial[]> {
+  return (await sweep.list(words)).filter(trial => 'target' in trial);
+}
+
+export const actionNamed = (name: string): ActionTrial =>
+  ACTION_TRIALS.find(trial => nameOf(trial) === name)!;
+
+export function silenceAlerts({ world }: SampleCluster): void {
+  const rules = ['damaged.records', 'damaged.files', 'offline.partitions', 'unclean.leader.election'];
+  for (const { id } of world.nodes)
+    world.setProperties(
+      id,
+      rules.map(rule => `alert.${rule}.severity=off`),
+    );
+}
+
+/** Removes the files outside of the logs' folders that show where the logs have ended. */
+export function forgetEnds({ disk }: WorldNode): void {
+  const paths = [
+    '.inventory',
+    '.inventory-generation',
+    'recovery-point-offset-checkpoint',
+    'replication-offset-checkpoint',
+  ].map(name => `/data/${name}`);
+  inflict(
+    disk,
+    paths.map(path => ({ path, text: 'removed', apply: mount => mount.remove(path) })),
+  );
 }
 
 /** Removes the second segment of `plain1`. */

@@ -8,7 +8,7 @@ import { INTERLUDE_MS, runInterlude, writeIntoJournal } from './interludes.ts';
 import { type Action, type ActionTrial, INTERLUDES, type Setting, SHAPES } from './trial.ts';
 import type { TrialScene } from './trial_scene.ts';
 
-/* What people do with the files of a node. Each action ends with a copy of the log directory, on which the node starts. */
+/* People's actions on the files of a node. Each ends with a copy of the log directory, on which the node starts. */
 
 interface Work {
   readonly scene: TrialScene;

@@ -13,7 +13,7 @@ import { segmentFilesOf } from '../simulated_log_files.ts';
 import { folderOf, LOG_DIRECTORY } from './find_targets.ts';
 import { PARTITION } from './sample_cluster.ts';
 
-/** What a copy has of a log, read before a node has changed it. */
+/** A log as a copy has it, before a node has changed it. */
 export interface CopiedLog {
   /** The timestamps of the records and markers in its segments, by offset. Empty if the folder is not of this topic. */
   readonly held: ReadonlyMap<bigint, bigint>;

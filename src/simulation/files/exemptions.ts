@@ -1,10 +1,10 @@
+import type { Damage } from './file_faults.ts';
 import type { ActionTrial, FileTrial } from './trial.ts';
 
 /* All exemptions of the file sweep. */
 
 const SHORT_LIVED = 'exists only for some milliseconds, between two steps of the node';
 const REAL_PROCESSES = 'only real processes write it, outside of the disk port';
-const AFTER_DAMAGE = 'appears only after a first fault, and a trial has one';
 const AFTER_DISASTER =
   'only `odradek cluster recover` leads to it, which the profiles `recovery` and `ruins` test';
 const ONLY_READ = 'only Apache Kafka or an earlier release writes it';
@@ -26,12 +26,9 @@ export const NEVER_FOUND: Readonly<Record<string, string>> = {
   'ca.pem': REAL_PROCESSES,
   'ca.key': REAL_PROCESSES,
   'dev.pid': REAL_PROCESSES,
-  '.failed-sync': AFTER_DAMAGE,
-  '.incomplete': AFTER_DAMAGE,
-  '.damaged': AFTER_DAMAGE,
-  '.replacing-voter': AFTER_DAMAGE,
-  'repair.part': AFTER_DAMAGE,
-  'repair.ready': AFTER_DAMAGE,
+  '*.forked':
+    'needs a loss of acknowledged records on three replicas. It is empty, and its removal accepts that loss',
+  '.replacing-voter': 'needs a quorum whose voters can change, and those of a trial are fixed',
   '.keep': AFTER_DISASTER,
   '.recovery': AFTER_DISASTER,
   '.superseded': AFTER_DISASTER,
@@ -89,9 +86,12 @@ export const FAIR_ALERTS: Readonly<Record<string, string>> = {
   '.trusted-time': 'ClockInDoubt',
 };
 
+/** Removing a `*.lost` file is a documented way to accept its loss, so the records may then be missing without a report. */
+export const acceptsLoss = ({ path, text }: Damage): boolean => path.endsWith('.lost') && text === 'removed';
+
 const isLiveCopy = ({ action }: ActionTrial) => action === 'live-copy';
 
-/** What nodes can't know when all of them start from copies, and the trials in which the verdict allows for it. */
+/** The facts that nodes can't know when all of them start from copies, and the trials in which the verdict allows for that. */
 export const CANNOT_KNOW = {
   /**
    * A log whose files agree on an earlier end looks like one that got no further records. Their loss needs no report

@@ -46,7 +46,7 @@ export interface Outcome {
 }
 
 /** Harms the cluster at the moment of the damage, to show that the verdict notices. */
-type Plant = (cluster: SampleCluster) => void;
+export type Plant = (cluster: SampleCluster) => void;
 
 const NO_DAMAGE = { damages: [], earlier: [], refusal: undefined };
 
@@ -144,7 +144,7 @@ export class FileSweep {
     const { listedName } = this.#options;
     const present = findTargets(cluster.victim.disk, listedName);
     if (leftover !== undefined) {
-      // Of the leftover folders, a start reads the files only in this one.
+      // The files in other leftover folders are never read.
       const isLeft = (path: string, name: string) => name === leftover || path.includes('/repair.ready/');
       return present.map(({ paths, target }) => ({
         target,

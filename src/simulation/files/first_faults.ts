@@ -82,6 +82,7 @@ export async function leaveLeftover(
   victim.start();
   await world.runUntil(() => victim.isServing || !victim.isUp, SETTLE_MS);
   await world.runUntil(() => !victim.isUp, MAINTENANCE_MS);
+  if (fault === 'failed sync' && victim.isUp) await scene.visit({ writes: true }, { isFatal: () => false });
   victim.kill();
   disk.faults = undefined;
   return damages;

@@ -10,7 +10,7 @@ import { SMALL_SEGMENTS } from './sample_topics.ts';
 import type { Interlude } from './trial.ts';
 import type { TrialScene } from './trial_scene.ts';
 
-/* What the cluster does while a person handles its files. */
+/* The cluster's work while a person handles its files. */
 
 const ROUNDS = 8;
 const ROUND_MS = 250;

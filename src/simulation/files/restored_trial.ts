@@ -1,7 +1,7 @@
 import { acceptLoss, listLosses } from '../../client/admin/losses.ts';
 import { failed, orThrow } from '../../model/failure.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
-import { readReport } from '../run/reported_health.ts';
+import { ABOUT_CLIENTS, readReport } from '../run/reported_health.ts';
 import type { SimulatedDisk } from '../simulated_disk.ts';
 import { isWholeCopy } from './actions.ts';
 import { readCopiedLog } from './copied_log.ts';
@@ -109,7 +109,7 @@ export class RestoredTrial {
     const trial = this.#trial;
     await this.#cluster.sleep(ALERTED_MS);
     const reports = await Promise.all(this.#scene.victims.map(readReport));
-    const alerts = reports.flatMap(({ firing }) => firing);
+    const alerts = reports.flatMap(({ firing }) => firing).filter(({ name }) => !ABOUT_CLIENTS.test(name));
     const isGreen = reports.some(({ health }) => health.status === 'green');
     const losses = findings.filter(
       ({ kind, topics }) => kind === 'unavailable' || topics.every(isInternalTopic),

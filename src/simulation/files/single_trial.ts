@@ -1,7 +1,7 @@
 import type { Alert } from '../../console/api/alerts.ts';
 import { ABOUT_CLIENTS, type NodeReport, readReport } from '../run/reported_health.ts';
 import type { Finding } from './errand.ts';
-import { FAIR_ALERTS } from './exemptions.ts';
+import { acceptsLoss, FAIR_ALERTS } from './exemptions.ts';
 import { topicAt } from './find_targets.ts';
 import type { TrialPlan } from './replicated_trial.ts';
 import { firstOf, type SampleCluster, SETTLE_MS } from './sample_cluster.ts';
@@ -92,11 +92,17 @@ export class SingleTrial {
       if ('writes' in visit) await cluster.sleep(MAINTENANCE_MS);
     }
     await cluster.sleep(Math.max(0, startMs + ALERTED_MS - time.nowMs));
+    const accepted = this.#damages.filter(acceptsLoss).map(({ path }) => topicAt(path)!);
+    const toReport = findings.filter(
+      ({ kind, topics }) => kind === 'unavailable' || !accepted.includes(topics[0]!),
+    );
     for (const endMs = time.nowMs + SETTLE_MS; ; await cluster.sleep(REPORT_EVERY_MS)) {
       if (this.#hasRefused) return;
       const report = cluster.victim.isServing ? await this.#readReport() : undefined;
       const problem =
-        report === undefined ? 'the node does not serve' : misreport(report, findings, doubtful);
+        report === undefined
+          ? 'the node does not serve'
+          : misreport(report, toReport, [...doubtful, ...accepted]);
       if (problem === undefined) return;
       if (time.nowMs >= endMs) throw new Error(`${when}, ${problem}`);
     }

@@ -52,7 +52,7 @@ export type Action =
   /** The oldest segment of a topic is removed with its indexes. */
   | 'freed-space';
 
-/** What happens during an action, besides writes: nothing, a compaction, or a topic is deleted and created again. */
+/** The event between the writes during an action: none, a compaction, or a topic is deleted and created again. */
 export const INTERLUDES = ['plain', 'compacted', 'recreated'] as const;
 
 /** Only actions have the shape `all`, in which each of three nodes is a victim, and the timing `power-cut`. */
