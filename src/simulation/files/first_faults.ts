@@ -77,7 +77,8 @@ export async function leaveLeftover(
   disk.faults = ({ kind, path }) => {
     const isRemoval = (kind === 'remove' || kind === 'rename') && disk.namespace.find(path) !== undefined;
     if (isRemoval && listedName(path.slice(path.lastIndexOf('/') + 1)) === setting.leftover) victim.kill();
-    return fault === 'failed sync' && kind === 'sync' && paths.includes(path) ? { code: 'EIO' } : undefined;
+    const fails = fault === 'failed sync' && victim.isServing && kind === 'sync' && paths.includes(path);
+    return fails ? { code: 'EIO' } : undefined;
   };
   victim.start();
   await world.runUntil(() => victim.isServing || !victim.isUp, SETTLE_MS);
