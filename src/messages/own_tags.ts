@@ -37,6 +37,7 @@ export const OwnTag = {
   isEmptied: 10_302,
   remoteSize: 10_302,
   logStartOffset: 10_303,
+  lostEnd: 10_303,
   trashBytes: 10_304,
   mirrorCall: 10_320,
   foundingId: 10_350,

@@ -1,4 +1,4 @@
-import { array, bool, int8, int32, type MessageOf, message, uuid } from '../../protocol/schema.ts';
+import { array, bool, int8, int32, int64, type MessageOf, message, uuid } from '../../protocol/schema.ts';
 import { OwnTag } from '../own_tags.ts';
 
 /* A new partition. */
@@ -25,6 +25,8 @@ export const PartitionRecord = message(
     isForked: bool('0+', { default: false, tag: OwnTag.isForked }),
     /** Odradek's own field: see `PartitionRegistration.isEmptied`. */
     isEmptied: bool('0+', { default: false, tag: OwnTag.isEmptied }),
+    /** Odradek's own field: see `PartitionRegistration.lostEnd`. */
+    lostEnd: int64('0+', { tag: OwnTag.lostEnd }),
   },
 );
 export type PartitionRecord = MessageOf<typeof PartitionRecord>;

@@ -1,4 +1,4 @@
-import { array, bool, int8, int32, type MessageOf, message, uuid } from '../../protocol/schema.ts';
+import { array, bool, int8, int32, int64, type MessageOf, message, uuid } from '../../protocol/schema.ts';
 import { OwnTag } from '../own_tags.ts';
 
 /* The changed fields of a partition. */
@@ -23,6 +23,8 @@ export const PartitionChangeRecord = message(
     isForked: bool('0+', { default: false, tag: OwnTag.isForked }),
     /** Odradek's own field: see `PartitionRegistration.isEmptied`. It counts if `cleanSinceEpoch` changes. */
     isEmptied: bool('0+', { default: false, tag: OwnTag.isEmptied }),
+    /** Odradek's own field: see `PartitionRegistration.lostEnd`. It counts if `cleanSinceEpoch` changes. */
+    lostEnd: int64('0+', { tag: OwnTag.lostEnd }),
   },
 );
 export type PartitionChangeRecord = MessageOf<typeof PartitionChangeRecord>;
