@@ -36,7 +36,8 @@ function metadataOf({ services }: WorldNode, name: string): string {
   const { configs, topics } = services!.metadata.image;
   const { id, partitions } = topics.byName(name) ?? {};
   const settings = [...configs.of({ type: ConfigResourceType.TOPIC, name })].sort();
-  return `the metadata ${JSON.stringify([id, partitions, settings])}`;
+  const plain = (_: string, value: unknown) => (typeof value === 'bigint' ? String(value) : value);
+  return `the metadata ${JSON.stringify([id, partitions, settings], plain)}`;
 }
 
 /** The batches from an offset on. Replicas compact at different times, so those of a table count by the last values. */
