@@ -49,7 +49,7 @@ npm run sim -- --files [WORD…] [OPTIONS]
   --sample N        so many trials, drawn by the seed
   --shard I/N       one of N parts. Each of 3 parts has every file and fault in every shape and at every moment
   --jobs N          processes that share the trials (1)
-  --topic NAME      spares the folders of the other topics`;
+  --topic NAME      spares the folders of the other topics, except from actions and first faults`;
 
 interface Asked {
   readonly seeds: Iterable<number>;

@@ -108,6 +108,10 @@ for (const name of [
   'preferred/kill/second/repair.ready/.log/active/cut',
   'preferred/kill/action/live-copy/folders1/compacted',
   'last/power-cut/action/no-dotfiles/recreated',
+  'single/stop/action/two-passes/instant/compacted',
+  'single/stop/action/older-folder/cold/compacted',
+  'single/stop/action/freed-space/plain',
+  'all/kill/action/live-copy/files1/compacted',
 ]) {
   test(`${name} passes`, async () => {
     const trials = await sweep.list(name.split('/'));

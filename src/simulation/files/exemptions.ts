@@ -33,6 +33,7 @@ export const NEVER_FOUND: Readonly<Record<string, string>> = {
   '.recovery': AFTER_DISASTER,
   '.superseded': AFTER_DISASTER,
   'before-recovery-': AFTER_DISASTER,
+  'report.json': AFTER_DISASTER,
   '.checked': ONLY_READ,
   '.set-aside': ONLY_READ,
   'bootstrap.checkpoint': ONLY_READ,
