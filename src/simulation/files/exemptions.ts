@@ -1,10 +1,10 @@
-import type { Trial } from './trial.ts';
+import type { Damage } from './file_faults.ts';
+import type { ActionTrial, FileTrial } from './trial.ts';
 
 /* All exemptions of the file sweep. */
 
 const SHORT_LIVED = 'exists only for some milliseconds, between two steps of the node';
 const REAL_PROCESSES = 'only real processes write it, outside of the disk port';
-const AFTER_DAMAGE = 'appears only after a first fault, and a trial has one';
 const AFTER_DISASTER =
   'only `odradek cluster recover` leads to it, which the profiles `recovery` and `ruins` test';
 const ONLY_READ = 'only Apache Kafka or an earlier release writes it';
@@ -26,16 +26,14 @@ export const NEVER_FOUND: Readonly<Record<string, string>> = {
   'ca.pem': REAL_PROCESSES,
   'ca.key': REAL_PROCESSES,
   'dev.pid': REAL_PROCESSES,
-  '.failed-sync': AFTER_DAMAGE,
-  '.incomplete': AFTER_DAMAGE,
-  '.damaged': AFTER_DAMAGE,
-  '.replacing-voter': AFTER_DAMAGE,
-  'repair.part': AFTER_DAMAGE,
-  'repair.ready': AFTER_DAMAGE,
+  '*.forked':
+    'needs a loss of acknowledged records on three replicas. It is empty, and its removal accepts that loss',
+  '.replacing-voter': 'needs a quorum whose voters can change, and those of a trial are fixed',
   '.keep': AFTER_DISASTER,
   '.recovery': AFTER_DISASTER,
   '.superseded': AFTER_DISASTER,
   'before-recovery-': AFTER_DISASTER,
+  'report.json': AFTER_DISASTER,
   '.checked': ONLY_READ,
   '.set-aside': ONLY_READ,
   'bootstrap.checkpoint': ONLY_READ,
@@ -47,13 +45,13 @@ export const NEVER_FOUND: Readonly<Record<string, string>> = {
 };
 
 export interface Refusal {
-  readonly applies: (trial: Trial) => boolean;
+  readonly applies: (trial: FileTrial) => boolean;
   readonly reason: string;
   /** The operator's answer, after which the whole verdict applies. A single node's trial ends with the refusal. */
   readonly remedy: 'restart' | 'restore the file';
 }
 
-const isMetadataLog = ({ target }: Trial) =>
+const isMetadataLog = ({ target }: FileTrial) =>
   target.place === 'metadata' && (target.isFolder || ['*.log', '*.checkpoint'].includes(target.name));
 
 /** The trials in which the victim may end by itself, or refuse to serve. */
@@ -87,4 +85,24 @@ export const LIKE_TORN_WRITES = {
 export const FAIR_ALERTS: Readonly<Record<string, string>> = {
   // A later time in the file can't be told from a clock that has gone back. The alert reports no loss.
   '.trusted-time': 'ClockInDoubt',
+};
+
+/** Removing a `*.lost` file is a documented way to accept its loss, so the records may then be missing without a report. */
+export const acceptsLoss = ({ path, text }: Damage): boolean => path.endsWith('.lost') && text === 'removed';
+
+const isLiveCopy = ({ action }: ActionTrial) => action === 'live-copy';
+
+/** The facts that nodes can't know when all of them start from copies, and the trials in which the verdict allows for that. */
+export const CANNOT_KNOW = {
+  /**
+   * A log whose files agree on an earlier end looks like one that got no further records. Their loss needs no report
+   * unless a file of a copy shows that they existed (`copied_log.ts`). In all actions, only such offsets must stay unused.
+   */
+  laterRecords: isLiveCopy,
+  /** The same holds for the offsets that groups have committed during the trial. */
+  laterCommits: isLiveCopy,
+  /** Metadata that was copied before a topic was created again has the former topic, or none. The verdict follows it. */
+  laterTopic: isLiveCopy,
+  /** Without the journal a kill looks like a power cut, so the node may report a loss although it has all records. */
+  pageCacheSurvived: ({ action, timing }: ActionTrial) => action === 'no-dotfiles' && timing === 'kill',
 };
