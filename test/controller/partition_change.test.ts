@@ -46,6 +46,8 @@ interface Situation {
   readonly elr?: boolean;
   readonly unclean?: number[];
   readonly empty?: number[];
+  /** The brokers that can't report their logs. */
+  readonly kafka?: number[];
   readonly version?: number;
 }
 
@@ -76,7 +78,7 @@ function inputOf(partition: PartitionRegistration, situation: Situation): Partit
     target: (situation.target ?? {}) as PartitionTarget,
     election: situation.election ?? 'online',
     canLead: replica => up.includes(replica),
-    reportsLogEnd: () => true,
+    reportsLogEnd: id => situation.kafka?.includes(id) !== true,
     defaultDirectory: () => UNASSIGNED_DIRECTORY,
     minIsr: situation.minIsr ?? 2,
     elrEnabled: situation.elr ?? true,
@@ -249,9 +251,16 @@ check([
     ELECTED,
   ],
   [
-    'after an unclean stop, the last in-sync replica is not eligible',
+    'after an unclean stop, the last in-sync replica is not eligible, and all logs are compared',
     { isr: [1] },
     { ...isr(), up: [2, 3], unclean: [1] },
+    { isr: [], leader: -1, lastKnownElr: [1, 2, 3] },
+    ELECTED,
+  ],
+  [
+    'if that replica runs Kafka, it is only remembered as the last leader',
+    { isr: [1] },
+    { ...isr(), up: [2, 3], unclean: [1], kafka: [1] },
     { isr: [], leader: -1, lastKnownElr: [1] },
     ELECTED,
   ],

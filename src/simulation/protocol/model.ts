@@ -80,7 +80,7 @@ export interface Step {
 
 export const IDS = [0, 1, 2].map(asNodeId);
 export const directoryOf = (id: NodeId) => `directory${id}aaaaaaaaaaaA` as Uuid;
-/** Of partition epochs and broker epochs, it matters only whether they are the latest. */
+/** The model only notes whether partition epochs and broker epochs are the latest. */
 export const epochOf = (holder: { readonly isOld: boolean } | null): number =>
   holder?.isOld === true ? 1 : 2;
 export const viewOf = (state: State, replica: Replica): Metadata => replica.delayed?.view ?? state.metadata;
