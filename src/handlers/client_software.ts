@@ -15,10 +15,7 @@ interface SoftwareTraits {
   readonly needsFullInterval: boolean;
   /** Its fetches go past batches without records. Mirrors use Odradek's own client, and need every batch. */
   readonly needsRecords: boolean;
-  /**
-   * An isolated broker may close its connection, so that it asks another broker for the leaders. kafka-python would raise the
-   * closed connection from `poll`.
-   */
+  /** Its consumer survives a closed connection. kafka-python raises it from `poll`. */
   readonly toleratesDisconnect: boolean;
 }
 
@@ -45,3 +42,10 @@ const KNOWN_SOFTWARE: ReadonlyMap<string, SoftwareTraits> = new Map([
 
 export const traitsOf = ({ client }: RequestContext): SoftwareTraits =>
   KNOWN_SOFTWARE.get(client.softwareName) ?? OTHER_SOFTWARE;
+
+/** Closes the connection after the response, so that the client turns from an isolated broker to another broker. */
+export function sendAway(context: RequestContext, reason: string): void {
+  const { hasCoordinatorHere, isConsumer, seeksGroup } = context.client;
+  const mayPoll = isConsumer === true || seeksGroup === true || hasCoordinatorHere !== undefined;
+  if (!mayPoll || traitsOf(context).toleratesDisconnect) context.closeReason = reason;
+}

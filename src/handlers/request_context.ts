@@ -50,6 +50,8 @@ export interface ClientInfo {
   softwareVersion: string;
   /** Set when the client has fetched records as a consumer. */
   isConsumer?: true;
+  /** Set when the client has asked for the coordinator of a group. */
+  seeksGroup?: true;
   /** Whether this broker was the group's coordinator at the last request of a member. */
   hasCoordinatorHere?: boolean;
   /** Set when the client has run two fetches at once in one session. It gets no more sessions. */

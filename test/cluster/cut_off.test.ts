@@ -137,20 +137,24 @@ test('a coordinator that is isolated from the other brokers does not send client
   assert.notEqual(next.nodeId, coordinator.id);
 });
 
-for (const [software, isClosed] of [
-  ['librdkafka', true],
-  ['kafka-python', false],
+for (const [software, role, isClosed] of [
+  ['librdkafka', 'consumer', true],
+  ['kafka-python', 'consumer', false],
+  ['kafka-python', 'producer', true],
 ] as const) {
-  test(`an isolated broker ${isClosed ? 'closes' : 'keeps'} the connection of ${software}`, async () => {
+  test(`an isolated broker ${isClosed ? 'closes' : 'keeps'} the connection of ${software}'s ${role}`, async () => {
     const world = new ClusterWorld({ combined: 3, settings: ['offsets.topic.num.partitions=1'] });
     await world.start();
-    const survivor = world.machine((await findCoordinator(world, world.machine(1))).nodeId);
+    await world.createTopic(1, GROUP_OFFSETS_TOPIC, { replicas: 3 });
+    await world.time.advance(1_000);
+    const { topics } = world.machine(1).broker!.image;
+    const survivor = world.machine(topics.byName(GROUP_OFFSETS_TOPIC)!.partitions[0]!.leader);
     for (const machine of world.all) if (machine !== survivor) machine.kill();
     await world.time.advance(5_000);
     const closings = () =>
       survivor.logger.lines.filter(line => inspect(line).includes('this broker is isolated'));
     for (const ask of [
-      () => findCoordinator(world, survivor),
+      ...(role === 'consumer' ? [() => findCoordinator(world, survivor)] : []),
       () => world.metadata(survivor.id, GROUP_OFFSETS_TOPIC),
     ]) {
       await world.ask(survivor.id, ApiVersions, { clientSoftwareName: software, clientSoftwareVersion: '1' });

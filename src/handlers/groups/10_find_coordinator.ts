@@ -8,7 +8,7 @@ import type { MessageInput } from '../../protocol/schema.ts';
 import { isSharePartitionKey } from '../../share/state/share_partition_key.ts';
 import { accessOf } from '../authorization/access.ts';
 import type { Services } from '../broker_services.ts';
-import { traitsOf } from '../client_software.ts';
+import { sendAway } from '../client_software.ts';
 import { type BrokerNode, brokerNode, isAlive } from '../cluster_view.ts';
 import type { RequestContext } from '../request_context.ts';
 
@@ -43,6 +43,7 @@ export async function handleFindCoordinator(
   const { apiVersion } = context;
   const isBatched = apiVersion >= FIRST_VERSION_WITH_KEYS;
   const keys = isBatched ? request.coordinatorKeys : [request.key];
+  if (request.keyType === GROUP) context.client.seeksGroup = true;
   const coordinators = await Promise.all(
     keys.map(async key => {
       const found = await find(request.keyType, key, context, services);
@@ -79,8 +80,7 @@ async function find(
   const { listenerName } = context.client;
   // An isolated broker would send clients to itself again and again.
   const isIsolated = services.replicas.isIsolated(name, asPartitionIndex(index));
-  if (isIsolated && traitsOf(context).toleratesDisconnect)
-    context.closeReason = 'this broker is isolated, and the coordinators may have moved';
+  if (isIsolated) sendAway(context, 'this broker is isolated, and the coordinators may have moved');
   const isUsable = leader !== undefined && !isIsolated && isAlive(image, leader, listenerName);
   const node = isUsable ? brokerNode(image, leader, listenerName) : undefined;
   if (node !== undefined) return node;

@@ -11,7 +11,7 @@ import type { ReplicaManager } from '../../replica/replica_manager.ts';
 import { type Access, accessOf } from '../authorization/access.ts';
 import { OPERATIONS_NOT_ASKED_FOR } from '../authorization/authorized_operations.ts';
 import type { Services } from '../broker_services.ts';
-import { traitsOf } from '../client_software.ts';
+import { sendAway } from '../client_software.ts';
 import {
   aliveBrokerNodes,
   brokerNode,
@@ -73,8 +73,8 @@ export async function handleMetadata(
           .map(topic => view.topic(topic))
       : requestedTopics(request, { access, creationErrors, image, view });
   // Some clients keep asking the same broker until it closes the connection.
-  if (view.isLeaderLeftOut && traitsOf(context).toleratesDisconnect)
-    context.closeReason = 'this broker is isolated, and its partitions may have new leaders';
+  if (view.isLeaderLeftOut)
+    sendAway(context, 'this broker is isolated, and its partitions may have new leaders');
   return {
     brokers: shownBrokers(image, client.listenerName, services),
     clusterId: services.clusterId,
