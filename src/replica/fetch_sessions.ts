@@ -332,7 +332,8 @@ function noteAnswer(known: SessionPartition, answer: FetchAnswer): boolean {
     (known.want.logStartOffset >= 0n && known.want.logStartOffset < answer.logStartOffset) ||
     known.highWatermark !== answer.highWatermark ||
     known.logStartOffset !== answer.logStartOffset;
-  known.highWatermark = isError ? -1n : answer.highWatermark;
+  // A client that is sent away or has to truncate ignores the high watermark.
+  known.highWatermark = isError || answer.mustBeSent ? -1n : answer.highWatermark;
   known.logStartOffset = answer.logStartOffset;
   return isChanged;
 }

@@ -88,6 +88,7 @@ test('the first response of a session has all partitions, later ones only those 
     ['log start offset', { highWatermark: 6n, logStartOffset: 1n }],
     ['records', { highWatermark: 6n, logStartOffset: 1n, recordsBytes: 9 }],
     ['another result that must be sent', { highWatermark: 6n, logStartOffset: 1n, mustBeSent: true }],
+    ['the high watermark that came with it', { highWatermark: 6n, logStartOffset: 1n }],
     ['an error', { errorCode: 6, highWatermark: -1n, logStartOffset: 1n }],
     ['the end of the error', { highWatermark: 6n, logStartOffset: 1n }],
   ];
