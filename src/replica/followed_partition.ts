@@ -19,6 +19,7 @@ import type { Logger } from '../model/ports.ts';
 import type { Disputes } from './disputes.ts';
 import type { LogStore } from './log_store.ts';
 import type { Partition } from './partition.ts';
+import { forgetCopiedEnd } from './repair/lost_end.ts';
 import type { Role } from './role.ts';
 
 /** The position from which a follower fetches a partition, with the field names of the request. */
@@ -113,10 +114,10 @@ export class FollowedPartition {
    */
   async forgetCopiedLosses({ isLevel }: { readonly isLevel: boolean }): Promise<void> {
     const { log } = this;
-    const { damage, endOffset, repair } = log;
+    const { damage, endOffset } = log;
     const copied = [...damage.endLosses].filter(loss => isLevel || loss.endOffset <= endOffset);
     if (copied.length === 0 || log.isTruncating || failed(await log.awaitDurable(endOffset))) return;
-    for (const loss of copied) await repair.forget(loss);
+    for (const loss of copied) await forgetCopiedEnd(this.partition, log, loss);
   }
 
   /**

@@ -1,39 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { acceptLoss, listLosses } from '../../src/client/admin/losses.ts';
 import { alterReassignments } from '../../src/client/admin/reassignments.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
-import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import type { SimulatedMount } from '../../src/simulation/simulated_mount.ts';
 import { batchOf } from '../support/log_world.ts';
 import { numbered, ok, TrashWorld } from '../trash/trash_world.ts';
-
-const FOLDER = '/data/orders-0';
-const firstSegment = (folder: string) => `${folder}/${'0'.repeat(20)}.log`;
-
-const partitionOf = (world: TrashWorld, id: number) =>
-  ok(world.machine(id).services!.replicas.partition('orders', asPartitionIndex(0)));
-const stateOf = (world: TrashWorld) =>
-  world.active!.services!.metadata.image.topics.byName('orders')!.partitions[0]!;
-const diskOf = (world: TrashWorld, id: number) =>
-  world.machine(id).disk.mount(new SimulatedClock(world.time));
-const lossesIn = async (world: TrashWorld) =>
-  ok(await world.use(listLosses)).map(({ broker, offsets }) => `${broker}: ${offsets}`);
-
-async function stop(world: TrashWorld, ...ids: number[]): Promise<void> {
-  await world.time.advance(1_000);
-  for (const id of ids) await world.time.run(world.machine(id).stop());
-}
-
-async function start(world: TrashWorld, ...ids: number[]): Promise<void> {
-  await world.time.run(Promise.all(ids.map(id => world.machine(id).start())), { limitMs: 60_000 });
-}
-
-async function acceptAll(world: TrashWorld): Promise<void> {
-  for (const loss of ok(await world.use(listLosses))) ok(await world.use(client => acceptLoss(client, loss)));
-}
+import {
+  acceptAll,
+  diskOf,
+  FOLDER,
+  firstSegment,
+  lossesIn,
+  partitionOf,
+  start,
+  stateOf,
+  stop,
+} from './stopped_brokers.ts';
 
 /** 40 records on the brokers 2 to 4, which are stopped. Broker 2 was the last leader. */
 async function stopped(configs: Record<string, string> = {}): Promise<TrashWorld> {
@@ -401,7 +385,7 @@ test('the only replica does not commit aborted records whose marker it has lost'
   await start(world, 1);
   await world.transact('orders', 'commit', 'abort');
   assert.deepEqual(await world.read('orders'), ['3=commit', '4=commit']);
-  assert.deepEqual(await lossesIn(world), ['1: offset 2', '1: offsets 0 to 1']);
+  assert.deepEqual(await lossesIn(world), ['1: offsets 0 to 2']);
 });
 
 test('the last segment of the only replica can be put back after a start without it', async () => {
@@ -677,7 +661,7 @@ test('if all replicas lack their ends, the best log leads and skips all offsets 
   await start(world, 4);
   await world.until(() => stateOf(world).isr.length === 3);
   await world.time.advance(15_000);
-  assert.deepEqual(await lossesIn(world), ['3: offset 39']);
+  assert.deepEqual(await lossesIn(world), ['2: offset 39', '3: offset 39']);
   await world.write('orders', 40, 41);
   assert.deepEqual(await world.read('orders'), [...numbered(0, 39), ...numbered(40, 41)]);
   assert.equal(partitionOf(world, 2).log!.endOffset, 41n);
@@ -707,6 +691,20 @@ test('an only replica reports the committed records that its cache has lost, and
   await world.write('orders', 10, 11);
   assert.match((await lossesIn(world)).join(), /offsets \d to 9$/);
   assert.equal(partitionOf(world, machine!.id).log!.endOffset, 11n);
+});
+
+test('if all replicas lose their caches, the committed offsets are named and not used again', async () => {
+  const world = await TrashWorld.start(3);
+  await world.create('orders', { 'write.caching': 'true' });
+  await world.write('orders', 0, 10);
+  await world.time.advance(6_000);
+  for (const machine of world.brokers) machine.kill();
+  for (const machine of world.brokers) machine.disk.crash('drop-unsynced');
+  await start(world, 2, 3, 4);
+  await world.until(() => stateOf(world).isr.length === 3);
+  await world.write('orders', 10, 11);
+  assert.match((await lossesIn(world)).join(), /offsets \d to 9$/);
+  assert.equal(partitionOf(world, 2).log!.endOffset, 11n);
 });
 
 test('an accepted gap expires with the records after it', async () => {

@@ -28,7 +28,7 @@ const BOTH = [false, true];
 test('each combination of facts about a log has one row', () => {
   assertPartition<LogFacts>(LOG_TABLE, {
     shutdown: ['clean', 'crash'],
-    acknowledgedFrom: ['segments', 'journal', 'cache'],
+    acknowledgedFrom: ['segments', 'elsewhere'],
     end: ['before synced', 'before stored', 'torn', 'intact'],
     isMarkedIncomplete: BOTH,
   });
@@ -38,7 +38,7 @@ test('each combination of facts about a folder has one row', () => {
   assertPartition<FolderFacts>(FOLDER_TABLE, {
     entry: ['current', 'outdated', 'other topic'],
     topicId: ['same', 'damaged', 'other', 'no folder'],
-    segments: ['listed', 'earlier', 'unknown', 'foreign'],
+    segments: ['listed', 'copy', 'unknown', 'foreign'],
     isOnlyReplica: BOTH,
   });
 });

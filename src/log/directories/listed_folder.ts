@@ -24,6 +24,7 @@ interface WantedLog {
   readonly name: string;
   readonly topicId: Uuid;
   readonly index: number;
+  readonly isCompacted: boolean;
   readonly isOnlyReplica: boolean;
 }
 
@@ -64,15 +65,16 @@ export async function findListed(
     if (listed.segments.length > 0) damagedFiles.add(idPath, `it does not have the topic id ${topicId}`);
     await writeFileDurably(disk, idPath, formatPartitionMetadata(topicId));
   }
-  return verdict === 'take copy' ? await takeCopy(directory, listed) : listed;
+  return verdict === 'take copy' ? await takeCopy(disk, directory, listed) : listed;
 }
 
 /** @throws {DiskError} */
 async function readFacts(
   disk: Disk,
   directory: LogDirectory,
-  { index, isOnlyReplica, listed, name, topicId: wantedId }: WantedLog & { readonly listed: ListedLog },
+  { listed, ...wanted }: WantedLog & { readonly listed: ListedLog },
 ): Promise<FolderFacts> {
+  const { isOnlyReplica, name, topicId: wantedId } = wanted;
   const place = { disk, directory: directory.pathOf(name) };
   const topicId = directory.unopenedLogs.has(name)
     ? compareIds(storedTopicId(disk, place.directory), wantedId)
@@ -88,7 +90,7 @@ async function readFacts(
   const sizes = () => segmentSizes(place, disk.list(place.directory));
   return {
     ...facts,
-    segments: await compareSegments({ ...place, isClean: directory.wasCleanShutdown, sizes }, listed, index),
+    segments: await compareSegments({ ...place, isClean: directory.wasCleanShutdown, sizes }, listed, wanted),
   };
 }
 
@@ -98,11 +100,16 @@ function compareIds(stored: Uuid | undefined, wanted: Uuid): FolderFacts['topicI
   return differences > MAX_DAMAGED_CHARACTERS ? 'other' : 'damaged';
 }
 
-/** @returns the entry of an older copy: all of it is checked and compacted again, and the later offsets are lost @throws {DiskError} */
-async function takeCopy(directory: LogDirectory, listed: ListedLog): Promise<ListedLog> {
+/** @returns the entry of a copy: all of it is checked and compacted again, and later offsets are lost @throws {DiskError} */
+async function takeCopy(disk: Disk, directory: LogDirectory, listed: ListedLog): Promise<ListedLog> {
   const { damagedFiles, inventory, offsets } = directory;
   const { localStartOffset, lostEnd, name, recoveryPoint, segments } = listed;
-  damagedFiles.add(directory.pathOf(name), 'it is an older copy of the log');
+  const folder = directory.pathOf(name);
+  const first = segments[0]!;
+  const [copyStart = 0n] = segmentSizes({ disk, directory: folder }, disk.list(folder)).keys();
+  // The missing start of a copy becomes a hole. Otherwise the other replicas would take it for deleted.
+  const lacksStart = copyStart > localStartOffset && first.sizeBytes > 0n;
+  damagedFiles.add(folder, 'it is a copy of the log from another time');
   offsets.setCleanedUpTo(name, asOffset(0n));
   await offsets.store(OffsetFile.cleanerOffsets);
   const ends = [
@@ -114,7 +121,7 @@ async function takeCopy(directory: LogDirectory, listed: ListedLog): Promise<Lis
   ];
   return {
     ...listed,
-    segments: [],
+    segments: lacksStart ? [{ ...first, endOffset: copyStart }] : [],
     isTruncated: true,
     recoveryPoint: localStartOffset,
     lostEnd: ends.map(asOffset).reduce(maxOffset),

@@ -17,6 +17,7 @@ import { Inventory } from '../inventory/inventory.ts';
 import type { Journal } from '../journal/journal.ts';
 import { JOURNAL_FILES } from '../journal/journal_format.ts';
 import type { PartitionLog } from '../partition_log.ts';
+import { CACHING_MARK } from '../recovery/caching_mark.ts';
 import { clearIncomplete } from '../recovery/incomplete_mark.ts';
 import type { DirectoryRoom } from '../space/directory_room.ts';
 import { removeCheckedMark } from './checked_mark.ts';
@@ -423,6 +424,9 @@ export class LogDirectory {
 
   /** Gives the directory of a finished copy the log's name, durably. @throws {DiskError} */
   async renameFutureLog(folder: string, name: string): Promise<void> {
+    // The copy is closed. With the mark, a crash would make it suspect.
+    this.#disk.remove(`${this.pathOf(folder)}/${CACHING_MARK}`);
+    await this.#disk.syncDirectory(this.pathOf(folder));
     this.#disk.rename(this.pathOf(folder), this.pathOf(name));
     await this.#sync.run();
   }

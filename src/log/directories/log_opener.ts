@@ -113,9 +113,9 @@ export class LogOpener {
       );
     }
     const { inventory, offsets, unopenedLogs } = directory;
-    const listed = await directory.attempt(() =>
-      findListed(this.#services, directory, { name, topicId, index: partition.index, isOnlyReplica }),
-    );
+    const isCompacted = config.cleanupPolicy.compact;
+    const wanted = { name, topicId, index: partition.index, isCompacted, isOnlyReplica };
+    const listed = await directory.attempt(() => findListed(this.#services, directory, wanted));
     if (failed(listed)) return listed;
     const isNew = listed === undefined && !unopenedLogs.has(name);
     const stored = storedOffsetsOf(directory, name, listed);
@@ -141,8 +141,6 @@ export class LogOpener {
     if (directory.wasCleanShutdown && isDamaged(log)) directory.hasDamagedLogs = true;
     const failure = await directory.attempt(async () => {
       await this.#noteCompleteness(directory, log);
-      if (isOnlyReplica && log.completeness === 'lost cache' && log.endOffset < stored.highWatermark)
-        await log.repair.report({ offset: log.endOffset, endOffset: stored.highWatermark });
       unopenedLogs.delete(name);
       directory.logs.set(name, log);
       inventory.changed(name);

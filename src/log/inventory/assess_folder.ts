@@ -8,18 +8,18 @@ export interface FolderFacts {
   readonly topicId: 'same' | 'damaged' | 'other' | 'no folder';
   /**
    * - `listed`: at least one segment is the log's, or none is there.
-   * - `earlier`: the log as it was before its last records and a compaction.
-   * - `unknown`: such an earlier state of this partition or of another.
+   * - `copy`: the log as it was before its last records and a compaction, or before it lost its end.
+   * - `unknown`: such a copy of this partition or of another.
    * - `foreign`: the segments of another log.
    */
-  readonly segments: 'listed' | 'earlier' | 'unknown' | 'foreign';
+  readonly segments: 'listed' | 'copy' | 'unknown' | 'foreign';
   readonly isOnlyReplica: boolean;
 }
 
 /**
  * - `compare`: the entry counts, and each difference from it is damage.
  * - `forget entry`: the folder counts.
- * - `take copy`: the folder counts, and the records since then are lost.
+ * - `take copy`: the folder counts, and the records that it lacks at its end are lost.
  * - `set aside`: the folder becomes a stray, and the log is missing.
  * - `refuse`: the folder belongs to a deleted topic, and has to go first.
  */
@@ -31,8 +31,8 @@ export const FOLDER_TABLE: readonly Row<FolderFacts, FolderVerdict>[] = [
   { name: 'the usual start', when: { ...OF_TOPIC, segments: ['listed'] }, verdict: 'compare' },
   { name: 'the folder is gone', when: { entry: ['current'], topicId: ['no folder'] }, verdict: 'compare' },
   {
-    name: 'an older folder was put back',
-    when: { ...OF_TOPIC, segments: ['earlier'] },
+    name: 'a copy of the folder was put back',
+    when: { ...OF_TOPIC, segments: ['copy'] },
     verdict: 'take copy',
   },
   {

@@ -68,27 +68,30 @@ interface Folder {
   readonly sizes: () => ReadonlyMap<Offset, number>;
 }
 
-/** Compares the segments in a folder with a log's entry. @param index the log's partition @throws {DiskError} */
+/** Compares the segments in a folder with a log's entry. @throws {DiskError} */
 export async function compareSegments(
   folder: Folder,
   listed: ListedLog,
-  index: number,
+  { index, isCompacted }: { readonly index: number; readonly isCompacted: boolean },
 ): Promise<FolderFacts['segments']> {
   const isForeign = await isForeignFolder(folder, listed);
   const usual = isForeign ? 'foreign' : 'listed';
   const last = listed.segments.at(-1);
   // Without compaction, an older folder is the start of the present log.
-  if (last === undefined || listed.displacingEnd === 0n) return usual;
+  const mayBeRewritten = isCompacted || listed.displacingEnd > 0n;
+  if (last === undefined || (!mayBeRewritten && listed.lostEnd === 0n)) return usual;
   const { offset, partition } = readSyncedMark(folder.disk, folder.directory);
-  if (offset >= listed.recoveryPoint && offset > last.baseOffset) return usual;
+  const bringsLostEnd = listed.lostEnd > 0n && offset > listed.recoveryPoint;
+  if (!bringsLostEnd && offset >= listed.recoveryPoint && offset > last.baseOffset) return usual;
   const sizes = folder.sizes();
   const listedSizes = new Map(listed.segments.map(each => [each.baseOffset, Number(each.sizeBytes)]));
   const lacksEnd = (sizes.get(asOffset(last.baseOffset)) ?? 0) < last.sizeBytes;
   const differs = [...sizes].some(
     ([base, sizeBytes]) => base < last.baseOffset && sizeBytes > 0 && sizeBytes !== listedSizes.get(base),
   );
-  if (!lacksEnd || !(isForeign || differs)) return usual;
-  if (!isForeign || partition === index) return 'earlier';
+  const isCopy = bringsLostEnd || (lacksEnd && mayBeRewritten);
+  if (!isCopy || !(isForeign || differs)) return usual;
+  if (!isForeign || partition === index) return 'copy';
   return partition === undefined ? 'unknown' : 'foreign';
 }
 

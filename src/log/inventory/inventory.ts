@@ -1,4 +1,5 @@
 import type { ListedLog } from '../../messages/storage/inventory.ts';
+import type { Ticket } from '../../messages/storage/journal.ts';
 import { assert } from '../../model/assert.ts';
 import type { BrokerEpoch, Offset, Uuid } from '../../model/ids.ts';
 import { asOffset } from '../../model/ids.ts';
@@ -109,9 +110,15 @@ export class Inventory {
     return this.#commit !== undefined;
   }
 
-  /** Whether both the mark and the inventory show a clean shutdown. The mark alone may be left from an earlier copy. */
-  get confirmsShutdown(): boolean {
-    return this.#cleanShutdown !== undefined && this.#explainsShutdown;
+  /**
+   * Whether a clean shutdown has made the frames of a ticket needless. It has not if a later process closed the log, and
+   * the ticket names its last segment: that process may have started without the journal.
+   */
+  hasClosed(name: string, { baseOffset, incarnationId }: Ticket): boolean {
+    // The mark alone may be left from an earlier copy.
+    if (this.#cleanShutdown === undefined || !this.#explainsShutdown) return false;
+    const lastBase = this.#unopened.get(name)?.segments.at(-1)?.baseOffset ?? 0n;
+    return incarnationId === this.#found!.incarnationIds[0] || baseOffset < lastBase;
   }
 
   /** Whether the mark of a clean shutdown, if there is one, was written right after the inventory. */

@@ -10,6 +10,7 @@ import { asOffset } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
 import type { Loss } from '../damage/damage_files.ts';
 import { lossPath, readDamagedSegments, writeDamagedSegments } from '../damage/damage_files.ts';
+import { readSyncedMark } from '../damage/synced_mark.ts';
 import { FileState, FileSuffix, parseSegmentFileName, segmentFileName } from '../files/file_names.ts';
 import { LogFile } from '../files/open_files.ts';
 import { scanBatches } from '../segments/batch_scan.ts';
@@ -60,7 +61,10 @@ export async function recreateSegments(
     return { lacksEnd: segments.length > 0, hasChanged: true };
   }
   const bases = [...found.keys()];
-  const foreign = basesInside(segments, bases);
+  const foreign = [
+    ...basesInside(segments, bases),
+    ...(isClean ? basesOutside(environment, listed, found) : []),
+  ];
   for (const segment of segments) {
     const base = asOffset(segment.baseOffset);
     const hasOtherSize = found.has(base) && found.get(base) !== Number(segment.sizeBytes);
@@ -144,6 +148,26 @@ function basesInside(segments: readonly ListedSegment[], bases: readonly Offset[
     while (at < segments.length && segments[at]!.endOffset <= base) at++;
     return at < segments.length && segments[at]!.baseOffset < base;
   });
+}
+
+/**
+ * The base offsets of the files that a copy over an earlier copy has left around a closed log: those of segments that have
+ * moved to the tier since, and those of a deleted topic with the same name.
+ * @throws {DiskError}
+ */
+function basesOutside(
+  { directory, disk }: SegmentEnvironment,
+  { localStartOffset, lostEnd, recoveryPoint, segments, startOffset }: ListedLog,
+  sizes: FoundFolder['sizes'],
+): Offset[] {
+  const [first, last] = [segments[0], segments.at(-1)];
+  if (first === undefined || last === undefined || lostEnd > 0n) return [];
+  const isBefore = (base: Offset) => localStartOffset > startOffset && base < first.baseOffset;
+  const isAfter = (base: Offset) =>
+    base > last.baseOffset && base >= last.endOffset && (base !== recoveryPoint || sizes.get(base) !== 0);
+  const outside = [...sizes.keys()].filter(base => isBefore(base) || isAfter(base));
+  // A folder with a later end was put back as a whole.
+  return outside.length > 0 && readSyncedMark(disk, directory).offset <= recoveryPoint ? outside : [];
 }
 
 interface WrongSize {

@@ -1,3 +1,4 @@
+import type { Ticket } from '../../messages/storage/journal.ts';
 import type { Uuid } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
 import { CACHING_MARK } from '../recovery/caching_mark.ts';
@@ -18,6 +19,7 @@ export interface JournalDirectory {
 
 /** The frames of a log that had a ticket when its process ended. */
 export interface JournaledLog {
+  readonly ticket: Ticket;
   /** The segment that the ticket names, and the bytes to write into it. */
   readonly path: string;
   readonly runs: readonly Run[];
@@ -73,6 +75,6 @@ export class JournaledLogs {
     const runs = await runsFor(this.#disk, path, this.#frames.of(ticket));
     const isWhole =
       runs !== undefined && problem === undefined && ticket.incarnationId === head?.incarnationId;
-    return { path, runs: runs ?? [], isWhole };
+    return { ticket, path, runs: runs ?? [], isWhole };
   }
 }

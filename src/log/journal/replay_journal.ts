@@ -1,3 +1,4 @@
+import type { Ticket } from '../../messages/storage/journal.ts';
 import { Pacer } from '../../model/pacer.ts';
 import type { Clock, Disk, Logger } from '../../model/ports.ts';
 import { DiskError } from '../../model/ports.ts';
@@ -13,7 +14,7 @@ const LOGS_AT_ONCE = 16;
 
 interface ReplayedDirectory extends JournalDirectory {
   readonly wasCleanShutdown: boolean;
-  readonly inventory: { readonly confirmsShutdown: boolean };
+  readonly inventory: { hasClosed(name: string, ticket: Ticket): boolean };
   readonly unopenedLogs: ReadonlyMap<string, unknown>;
   readonly damagedFiles: { add(path: string, problem: string): void };
 }
@@ -30,16 +31,13 @@ export async function replayJournal(
   const isThere = hasJournal(disk, directory.path);
   // After a crash, tickets show that a journal is missing.
   if (!isThere && directory.wasCleanShutdown) return;
-  if (directory.inventory.confirmsShutdown) {
-    logger.warn('removing a journal that is older than the last clean stop', { directory: directory.path });
-    return await removeJournalFiles(disk, directory.path);
-  }
   const startedMs = clock.monotonicMs();
   const journal = await JournaledLogs.read(disk, directory);
   const slots = new TaskSlots(() => LOGS_AT_ONCE);
   const pacer = new Pacer(clock);
   const replayed = { logs: 0, incompleteLogs: 0, bytes: 0 };
-  const replay = async (folder: string) => {
+  const replay = async (name: string) => {
+    const folder = `${directory.path}/${name}`;
     await pacer.turn();
     const log = await journal.of(folder);
     if (log === 'damaged')
@@ -48,13 +46,16 @@ export async function replayJournal(
         "it can't be read, so the journal is not replayed",
       );
     if (typeof log !== 'object') return;
+    // The ticket and the journal are left from an earlier copy of the directory.
+    if (directory.inventory.hasClosed(name, log.ticket))
+      return await replayLog(disk, folder, { ...log, runs: [], isWhole: true });
     await replayLog(disk, folder, log);
     replayed.logs++;
     if (!log.isWhole && disk.exists(`${folder}/${CACHING_MARK}`)) replayed.incompleteLogs++;
     for (const { bytes } of log.runs) replayed.bytes += bytes.length;
   };
   const results = await Promise.allSettled(
-    Array.from(directory.unopenedLogs.keys(), name => slots.run(() => replay(`${directory.path}/${name}`))),
+    Array.from(directory.unopenedLogs.keys(), name => slots.run(() => replay(name))),
   );
   // Without a journal there is nothing to keep: a log meets its error again when it opens, and still has its mark.
   for (const result of results)

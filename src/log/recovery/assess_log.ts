@@ -13,8 +13,8 @@ export interface FoundEnd {
 
 export interface LogFacts {
   readonly shutdown: 'clean' | 'crash';
-  /** The place from which records were acknowledged. After a whole replay, the journal's records count as in the segments. */
-  readonly acknowledgedFrom: 'segments' | 'journal' | 'cache';
+  /** `elsewhere` is the page cache or the journal. After a whole replay, the journal's records count as in the segments. */
+  readonly acknowledgedFrom: 'segments' | 'elsewhere';
   /** The log ends before offsets that were synced, or before stored offsets that don't prove a sync. */
   readonly end: 'before synced' | 'before stored' | 'torn' | 'intact';
   readonly isMarkedIncomplete: boolean;
@@ -23,12 +23,11 @@ export interface LogFacts {
 /**
  * - `unproven`: nothing shows that records are missing, but nothing would.
  * - `short`: records seem to be missing at the end.
- * - `lost cache`: they are missing as `write.caching` allows. No partition waits for them, and an only replica reports them.
  * - `lost end`: they are missing for certain. The loss raises an alert, and a leader skips its offsets.
  *
  * The controller takes each log that is not `complete` for suspect.
  */
-export type Completeness = 'complete' | 'unproven' | 'short' | 'lost cache' | 'lost end';
+export type Completeness = 'complete' | 'unproven' | 'short' | 'lost end';
 
 const LONG_ENOUGH = ['torn', 'intact'] as const;
 const UNMARKED = { isMarkedIncomplete: [false] };
@@ -42,7 +41,7 @@ export const LOG_TABLE: readonly Row<LogFacts, Completeness>[] = [
   },
   {
     name: 'a crash with write caching, or without the journal',
-    when: { ...UNMARKED, shutdown: ['crash'], acknowledgedFrom: ['journal', 'cache'], end: LONG_ENOUGH },
+    when: { ...UNMARKED, shutdown: ['crash'], acknowledgedFrom: ['elsewhere'], end: LONG_ENOUGH },
     verdict: 'unproven',
   },
   {
@@ -61,13 +60,8 @@ export const LOG_TABLE: readonly Row<LogFacts, Completeness>[] = [
     verdict: 'short',
   },
   {
-    name: 'a power failure has taken cached records, as the topic allows',
-    when: { shutdown: ['crash'], acknowledgedFrom: ['cache'], end: ['before stored'] },
-    verdict: 'lost cache',
-  },
-  {
-    name: 'committed records were only in a journal that is gone',
-    when: { shutdown: ['crash'], acknowledgedFrom: ['journal'], end: ['before stored'] },
+    name: 'committed records were only in the page cache, or in a journal that is gone',
+    when: { shutdown: ['crash'], acknowledgedFrom: ['elsewhere'], end: ['before stored'] },
     verdict: 'lost end',
   },
   {
@@ -77,7 +71,7 @@ export const LOG_TABLE: readonly Row<LogFacts, Completeness>[] = [
   },
   {
     name: 'a clean stop syncs all segments',
-    when: { shutdown: ['clean'], acknowledgedFrom: ['journal', 'cache'], end: ['before stored'] },
+    when: { shutdown: ['clean'], acknowledgedFrom: ['elsewhere'], end: ['before stored'] },
     verdict: 'impossible',
   },
 ];
@@ -105,7 +99,7 @@ export function assessLog(evidence: LogEvidence, found: FoundEnd): Assessment {
     end,
     isMarkedIncomplete,
   });
-  const endOffset = acknowledgedFrom === 'journal' ? maxOffset(lostEnd, storedEnd) : lostEnd;
+  const endOffset = acknowledgedFrom === 'elsewhere' ? maxOffset(lostEnd, storedEnd) : lostEnd;
   return {
     completeness,
     loss: completeness === 'lost end' ? { offset: found.offset, endOffset } : undefined,
@@ -122,7 +116,7 @@ export function assessNewLog({
 }: StoredFacts): Completeness {
   return verdictOf(LOG_TABLE, {
     shutdown: isClean ? 'clean' : 'crash',
-    acknowledgedFrom: config.writeCaching && !isClean ? 'cache' : 'segments',
+    acknowledgedFrom: config.writeCaching && !isClean ? 'elsewhere' : 'segments',
     end: logStartOffset < maxOffset(highWatermark, recoveryPoint) ? 'before stored' : 'intact',
     isMarkedIncomplete: false,
   });
@@ -133,10 +127,8 @@ export const isShort = (completeness: Completeness): boolean =>
   completeness !== 'complete' && completeness !== 'unproven';
 
 function sourceOf({ stored: { config, isClean }, wasCaching }: LogEvidence): LogFacts['acknowledgedFrom'] {
-  if (isClean) return 'segments';
   // Earlier releases leave no mark of write caching, so the setting counts without it.
-  if (config.writeCaching) return 'cache';
-  return wasCaching ? 'journal' : 'segments';
+  return !isClean && (wasCaching || config.writeCaching) ? 'elsewhere' : 'segments';
 }
 
 /** No crash can have torn the log below this offset. */

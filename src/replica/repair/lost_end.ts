@@ -4,6 +4,7 @@
  * mirror gets them again instead.
  */
 
+import type { Loss } from '../../log/damage/damage_files.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { LeaderEpoch, NodeId } from '../../model/ids.ts';
 import { asOffset, maxOffset } from '../../model/ids.ts';
@@ -43,6 +44,15 @@ function skipEndLostByAll({ leaderEpoch, state }: Replica, log: PartitionLog): v
   if (loss.endOffset <= loss.offset) return;
   void log.repair.report(loss);
   log.skipLostOffsets(loss.endOffset, leaderEpoch);
+}
+
+/** Ends the report of a lost end that was copied again. The offsets that the leader has skipped stay reported on this replica too. */
+export async function forgetCopiedEnd({ state }: Replica, log: PartitionLog, loss: Loss): Promise<void> {
+  const { cleanSinceEpoch = 0, lostEnd = 0n } = state ?? {};
+  const { endOffset } = loss;
+  const offset = log.leaderEpochs.find(each => each.leaderEpoch >= cleanSinceEpoch)?.startOffset ?? endOffset;
+  await log.repair.forget(loss);
+  if (offset < endOffset && endOffset <= lostEnd) await log.repair.report({ offset, endOffset });
 }
 
 function isDue({ isLeader, replicas, state, topic }: Replica, when: Occasion): boolean {

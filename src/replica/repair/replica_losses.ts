@@ -1,6 +1,7 @@
 import type { Loss } from '../../log/damage/damage_files.ts';
 import { lossPath } from '../../log/damage/damage_files.ts';
 import { offsetsText } from '../../log/files/holes.ts';
+import { maxOffset, type Offset } from '../../model/ids.ts';
 import type { Partition } from '../partition.ts';
 
 /** Records that a replica should have, and lacks. */
@@ -25,14 +26,31 @@ export function lossesOf({ isLeader, log }: Partition): ReplicaLoss[] {
     offsets: offsetsText(loss),
     path,
   });
+  const joined = (state: ReplicaLoss['state'], losses: readonly Loss[]) =>
+    rangesOf(losses).map(({ first, endOffset }) =>
+      described(state, { offset: first.offset, endOffset }, lossPath(directory, first)),
+    );
   const isAtEnd = (loss: Loss) => !isLeader && damage.endLosses.has(loss);
-  const isPart = (loss: Loss) =>
-    damage.losses.some(each => each.offset === loss.offset && each.endOffset > loss.endOffset);
   const waiting = damage.places.filter(({ state }) => state !== 'skipped');
   return [
-    ...damage.losses.filter(isAtEnd).map(loss => described('cut', loss)),
+    ...joined('cut', damage.losses.filter(isAtEnd)),
     ...waiting.map(({ hole, segment }) => described('waiting', hole, segment.file.path)),
     ...damage.forks.map(fork => described('forked', fork)),
-    ...damage.losses.filter(loss => !isAtEnd(loss) && !isPart(loss)).map(loss => described('lost', loss)),
+    ...joined(
+      'lost',
+      damage.losses.filter(loss => !isAtEnd(loss)),
+    ),
   ];
+}
+
+/** Joins losses that touch or overlap, as those of several missing segments do. `first` is the lowest loss of a range. */
+function rangesOf(losses: readonly Loss[]): { readonly first: Loss; endOffset: Offset }[] {
+  const ranges: { readonly first: Loss; endOffset: Offset }[] = [];
+  for (const loss of losses.toSorted((one, other) => Number(one.offset - other.offset))) {
+    const last = ranges.at(-1);
+    if (last === undefined || last.endOffset < loss.offset)
+      ranges.push({ first: loss, endOffset: loss.endOffset });
+    else last.endOffset = maxOffset(last.endOffset, loss.endOffset);
+  }
+  return ranges;
 }

@@ -17,6 +17,7 @@ import type { Partition } from '../partition.ts';
 import type { ReplicaCluster } from '../replica_cluster.ts';
 import { acceptLostLog, continueAfterTier, isAside } from './accept_lost_log.ts';
 import { adoptCompaction } from './adopt_compaction.ts';
+import { forgetCopiedEnd } from './lost_end.ts';
 import {
   type BatchFetcher,
   fetchFromPeer,
@@ -192,7 +193,7 @@ export class ReplicaRepair {
       const isFinal = partition.isLeader && !isMirrored;
       if (isFinal || !damage.losses.includes(loss)) damage.stopExpecting(loss);
       else if (isCopied || (partition.isLeader && log.highWatermark >= loss.endOffset))
-        await repair.forget(loss);
+        await forgetCopiedEnd(partition, log, loss);
     }
     await repair.updateFiles();
     // A replica that has lost its log may lead once the operator has accepted that.

@@ -103,12 +103,12 @@ function isAnyCutOff({ network, nodes }: World): boolean {
   );
 }
 
-/** An only replica with write caching reports the records that a power cut has taken, until an operator accepts their loss. */
+/** With write caching, replicas report the records that a power cut has taken from all of them, until an operator accepts their loss. */
 export async function acceptLostCaches({ brokers, coverage }: World): Promise<void> {
   for (const { services } of brokers) {
     for (const partition of services?.repair.damaged ?? []) {
-      const { config, log, replicas } = partition;
-      const isOfCache = config.writeCaching && replicas.length === 1 && log!.damage.places.length === 0;
+      const { config, log } = partition;
+      const isOfCache = config.writeCaching && log!.damage.places.length === 0;
       if (isOfCache && coverage.exempts('write caching')) await services!.repair.accept(partition);
     }
   }

@@ -238,11 +238,10 @@ export class PartitionInvariants {
    */
   #checkWhole(node: WorldNode, { name, log, config }: Partition): void {
     if (log!.failure !== undefined) return;
-    const isCacheForgotten = () =>
+    const isCacheLost = () =>
       node.cachedPartitions.has(name) &&
-      !config.writeCaching &&
-      this.#options.coverage.exempts('forgotten write caching');
-    if (log!.damage.foundCount > 0 || (log!.recoveryReport.loss !== undefined && !isCacheForgotten()))
+      this.#options.coverage.exempts(config.writeCaching ? 'write caching' : 'forgotten write caching');
+    if (log!.damage.foundCount > 0 || (log!.recoveryReport.loss !== undefined && !isCacheLost()))
       this.#options.fail(`${name} at ${node.name} takes a torn write for damage`);
     // An imported log has the gaps of its source, whatever its own policy is.
     const isImported = (config.importStatus ?? config.lastImportedEpoch) !== undefined;
