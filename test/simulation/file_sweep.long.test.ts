@@ -112,6 +112,11 @@ for (const name of [
   'single/stop/action/older-folder/cold/compacted',
   'single/stop/action/freed-space/plain',
   'all/kill/action/live-copy/files1/compacted',
+  'all/kill/action/live-copy/folders1/recreated',
+  'all/stop/action/older-folder/cold/plain',
+  'last/stop/action/two-passes/instant/compacted',
+  'single/stop/action/two-passes/instant/recreated',
+  'follower/kill/action/torn-copy/files1/compacted',
 ]) {
   test(`${name} passes`, async () => {
     const trials = await sweep.list(name.split('/'));

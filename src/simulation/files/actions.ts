@@ -1,10 +1,13 @@
+import { METADATA_LOG } from '../../log/directories/log_directory.ts';
+import { orThrow } from '../../model/failure.ts';
 import type { SeededRandom } from '../seeded_random.ts';
 import type { SimulatedDisk } from '../simulated_disk.ts';
 import { segmentFilesOf } from '../simulated_log_files.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { DirectoryCopy, ORDERS } from './directory_copy.ts';
+import { CANNOT_KNOW } from './exemptions.ts';
 import { folderOf, LOG_DIRECTORY } from './find_targets.ts';
-import { INTERLUDE_MS, runInterlude, writeIntoJournal } from './interludes.ts';
+import { INTERLUDE_MS, recreate, runInterlude, writeIntoJournal } from './interludes.ts';
 import { type Action, type ActionTrial, INTERLUDES, type Setting, SHAPES } from './trial.ts';
 import type { TrialScene } from './trial_scene.ts';
 
@@ -34,11 +37,28 @@ interface Steps {
 /** A number at the end only gives the trial another random order. */
 const LIVE_ORDERS = ['sorted', 'reversed', 'folders1', 'folders2', 'folders3', 'files1', 'files2'];
 
-const copySlowly = ({ copy, random, variant }: Work) =>
-  copy.addSlowly(ORDERS[variant!.replace(/\d+$/, '') as keyof typeof ORDERS], INTERLUDE_MS, random);
+function copySlowly(
+  { copy, random, variant }: Work,
+  repeatsTorn = (_folder: string) => false,
+): Promise<void> {
+  const order = ORDERS[variant!.replace(/\d+$/, '') as keyof typeof ORDERS];
+  return copy.addSlowly({ order, durationMs: INTERLUDE_MS, random, repeatsTorn });
+}
 
 const STEPS: Readonly<Record<Action, Steps>> = {
-  'live-copy': { shapes: [...SHAPES, 'all'], timings: ['kill'], variants: LIVE_ORDERS, before: copySlowly },
+  'live-copy': {
+    shapes: [...SHAPES, 'all'],
+    timings: ['kill'],
+    variants: LIVE_ORDERS,
+    before: work => copySlowly(work, () => true),
+  },
+  'torn-copy': {
+    shapes: ['follower', 'single'],
+    timings: ['kill'],
+    variants: ['sorted', 'folders1', 'files1', 'files2'],
+    // A single node refuses to start with torn metadata, as the trials of its files show.
+    before: work => copySlowly(work, folder => folder.endsWith(METADATA_LOG)),
+  },
   'two-passes': {
     shapes: SHAPES,
     timings: ['stop'],
@@ -99,11 +119,19 @@ export async function act(scene: TrialScene, trial: ActionTrial, random: SeededR
     return { scene, copy: new DirectoryCopy(disk), variant, random, stopped: prepared.disks[id - 1]! };
   };
   const works = victims.map(workOn);
+  if (CANNOT_KNOW.laterProducerIds(trial))
+    for (const { services } of cluster.world.brokers)
+      orThrow(await cluster.run('a producer id', services!.producerIds.next()));
   await writeIntoJournal(scene);
   cluster.world.trace.note('operator', `begins ${action}`);
   const begun = Promise.all(works.map(work => before?.(work)));
   await runInterlude(scene, interlude, random);
   await cluster.run('the copy', begun);
+  // With intact replicas, the metadata goes on without the copy.
+  if (CANNOT_KNOW.recreatedTopic(trial) && victims.length < cluster.world.brokers.length) {
+    await recreate(scene);
+    await writeIntoJournal(scene);
+  }
   await scene.settle();
   await scene.takeDown(timing);
   for (const [at, node] of victims.entries()) {

@@ -3,6 +3,7 @@ import { OffsetFile } from '../../log/directories/offset_checkpoint.ts';
 import { readText } from '../../log/files/durable_file.ts';
 import { storedTopicId } from '../../log/files/partition_metadata.ts';
 import { InventoryFile } from '../../log/inventory/inventory_file.ts';
+import { CACHING_MARK } from '../../log/recovery/caching_mark.ts';
 import { orThrow } from '../../model/failure.ts';
 import { MAX_RECORD_BYTES } from '../../model/limits.ts';
 import { readRecords } from '../../records/read_records.ts';
@@ -31,6 +32,12 @@ interface CopiedTopic {
 export const highest = (offsets: Iterable<bigint>): bigint =>
   [...offsets].reduce((a, b) => (a > b ? a : b), 0n);
 
+/** The end of the shorter copy, and the end that both copies show. */
+export function commonPart(one: CopiedLog, other: CopiedLog): CopiedLog {
+  const { held } = highest(one.held.keys()) < highest(other.held.keys()) ? one : other;
+  return { held, knownEnd: one.knownEnd < other.knownEnd ? one.knownEnd : other.knownEnd };
+}
+
 export async function readCopiedLog(
   disk: SimulatedDisk,
   { id, name, sharesName }: CopiedTopic,
@@ -51,7 +58,9 @@ export async function readCopiedLog(
   if (!sharesName) {
     ends.push(readSyncedMark(mount, folder).offset, segments.at(-1)?.baseOffset ?? 0n);
     const line = new RegExp(`^${name} ${PARTITION} (\\d+)$`, 'm');
-    for (const file of [OffsetFile.highWatermarks, OffsetFile.recoveryPoints])
+    // A high watermark has no checksum, and alone proves nothing.
+    const hasSecondSign = mount.exists(`${folder}/${CACHING_MARK}`);
+    for (const file of [OffsetFile.recoveryPoints, ...(hasSecondSign ? [OffsetFile.highWatermarks] : [])])
       ends.push(BigInt(readText(mount, `${LOG_DIRECTORY}/${file}`)?.match(line)?.[1] ?? 0));
   }
   mount.kill();

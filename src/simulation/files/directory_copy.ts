@@ -1,3 +1,4 @@
+import { METADATA_LOG } from '../../log/directories/log_directory.ts';
 import { shuffled } from '../../model/shuffled.ts';
 import type { SeededRandom } from '../seeded_random.ts';
 import { SimulatedDisk } from '../simulated_disk.ts';
@@ -18,6 +19,14 @@ export const ORDERS = {
   files: (listed, waiting, random) => shuffled([...listed, ...waiting], random),
 } satisfies Record<string, Order>;
 
+interface SlowCopy {
+  readonly order: Order;
+  readonly durationMs: number;
+  readonly random: SeededRandom;
+  /** Whether a folder is copied again, in one instant, if its copy is torn. */
+  readonly repeatsTorn: (folder: string) => boolean;
+}
+
 /** A copy of a log directory on a second disk. Each file is copied in one instant, and keeps its date. */
 export class DirectoryCopy {
   readonly disk: SimulatedDisk;
@@ -34,14 +43,44 @@ export class DirectoryCopy {
     return this;
   }
 
-  /** Copies the directory file by file, in about this time. Files that have vanished since their listing are skipped. */
-  async addSlowly(order: Order, durationMs: number, random: SeededRandom): Promise<void> {
+  /** Copies the directory file by file. Files that have vanished since their listing are skipped. */
+  async addSlowly({ durationMs, order, random, repeatsTorn }: SlowCopy): Promise<void> {
     const pauseMs = durationMs / this.#source.usedInodes;
+    const tearChecks = new Map<string, () => boolean>();
     for (let waiting = [LOG_DIRECTORY]; waiting.length > 0; ) {
-      const listed = this.#addEntry(waiting.shift()!, this.#source);
-      if (listed.length > 0) waiting = order(listed, waiting, random);
+      const path = waiting.shift()!;
+      const listed = this.#addEntry(path, this.#source);
+      if (listed.length > 0) {
+        waiting = order(listed, waiting, random);
+        tearChecks.set(path, this.#watch(path));
+      }
+      const folder = path.slice(0, path.lastIndexOf('/'));
+      const isDone = !waiting.some(each => each.startsWith(`${folder}/`));
+      if (isDone && repeatsTorn(folder) && tearChecks.get(folder)?.() === true) this.#addAgain(folder);
       await new Promise<void>(resolve => this.disk.time.schedule(2 * random.fraction() * pauseMs, resolve));
     }
+  }
+
+  /** @returns a check whether the copy of the folder is torn: a segment was deleted or replaced since now, or the metadata has grown */
+  #watch(folder: string): () => boolean {
+    const segments = this.#segmentsIn(folder);
+    const sizeBytes = () =>
+      [...this.#segmentsIn(folder).values()].reduce((sum, file) => sum + file.sizeBytes, 0);
+    const firstBytes = sizeBytes();
+    return () =>
+      [...segments].some(([name, file]) => this.#source.namespace.find(`${folder}/${name}`) !== file) ||
+      (folder.endsWith(METADATA_LOG) && sizeBytes() !== firstBytes);
+  }
+
+  #segmentsIn(folder: string): Map<string, SimulatedFile> {
+    const found = this.#source.namespace.find(folder) as SimulatedDirectory | undefined;
+    const segments = [...(found?.entries ?? [])].filter(([name]) => /\.log(\.swap)?$/.test(name));
+    return new Map(segments as [string, SimulatedFile][]);
+  }
+
+  #addAgain(folder: string): void {
+    const at = folder.lastIndexOf('/');
+    this.remove(folder.slice(0, at), name => name === folder.slice(at + 1)).add(folder);
   }
 
   /** Removes the matching names from a folder of the copy. */

@@ -10,9 +10,9 @@ import { firstOf, type SampleCluster } from './sample_cluster.ts';
 import { isCompacted } from './sample_reader.ts';
 
 /** Compares the files of all replicas, and the metadata that their brokers have of them. @returns the first difference */
-export function findDifference(cluster: SampleCluster): string | undefined {
+export function findDifference(cluster: SampleCluster, topics = cluster.topicNames): string | undefined {
   const { brokers } = cluster.world;
-  return firstOf(cluster.topicNames, topic => {
+  return firstOf(topics, topic => {
     const logs = brokers.flatMap(node => cluster.replicaAt(node, topic)?.log ?? []);
     if (logs.length < brokers.length) return `a replica of ${topic} is offline`;
     // Replicas leave records to the tier at different times.

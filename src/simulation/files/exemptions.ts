@@ -91,6 +91,9 @@ export const FAIR_ALERTS: Readonly<Record<string, string>> = {
 export const acceptsLoss = ({ path, text }: Damage): boolean => path.endsWith('.lost') && text === 'removed';
 
 const isLiveCopy = ({ action }: ActionTrial) => action === 'live-copy';
+const lacksJournal = ({ action, timing }: ActionTrial) => action === 'no-dotfiles' && timing === 'power-cut';
+/** Whether the logs of a copy end at different moments. */
+const hasSeveralEnds = (trial: ActionTrial) => isLiveCopy(trial) || lacksJournal(trial);
 
 /** The facts that nodes can't know when all of them start from copies, and the trials in which the verdict allows for that. */
 export const CANNOT_KNOW = {
@@ -98,11 +101,23 @@ export const CANNOT_KNOW = {
    * A log whose files agree on an earlier end looks like one that got no further records. Their loss needs no report
    * unless a file of a copy shows that they existed (`copied_log.ts`). In all actions, only such offsets must stay unused.
    */
-  laterRecords: isLiveCopy,
+  laterRecords: hasSeveralEnds,
   /** The same holds for the offsets that groups have committed during the trial. */
-  laterCommits: isLiveCopy,
-  /** Metadata that was copied before a topic was created again has the former topic, or none. The verdict follows it. */
-  laterTopic: isLiveCopy,
+  laterCommits: hasSeveralEnds,
+  /**
+   * Such a log is complete, so it may lead. The further records of other replicas then look as if they were never acknowledged. A replica
+   * that has compacted in favour of these records lacks their keys afterwards.
+   */
+  longerReplicas: isLiveCopy,
+  /** The coordinator and the partition may disagree about a transaction and its producer's epoch. Topics with transactions are not judged. */
+  transactions: hasSeveralEnds,
+  /**
+   * The metadata, the folder and the checkpoints may each belong to the former topic or to the new topic, and checkpoints have no topic id.
+   * The topic is not judged until the operator has created it again.
+   */
+  recreatedTopic: (trial: ActionTrial) => isLiveCopy(trial) && trial.interlude === 'recreated',
+  /** Metadata from before a broker took a block of producer ids gives the ids out again. So brokers take their blocks before the copy. */
+  laterProducerIds: isLiveCopy,
   /** Without the journal a kill looks like a power cut, so the node may report a loss although it has all records. */
   pageCacheSurvived: ({ action, timing }: ActionTrial) => action === 'no-dotfiles' && timing === 'kill',
 };

@@ -12,6 +12,7 @@ import { ReplicatedTrial, type TrialPlan } from './replicated_trial.ts';
 import { RestoredTrial } from './restored_trial.ts';
 import { type Layout, layoutOf, type SampleCluster } from './sample_cluster.ts';
 import { SingleTrial } from './single_trial.ts';
+import { judgeTornCopy } from './torn_trial.ts';
 import {
   type ActionTrial,
   ALL_SHAPES,
@@ -202,6 +203,10 @@ export class FileSweep {
       const random = this.#randomFor(nameOf(trial));
       await scene.setUp();
       await act(scene, trial, random);
+      if (trial.action === 'torn-copy') {
+        plant?.(scene.cluster);
+        return await judgeTornCopy(scene);
+      }
       const hasIntactReplicas = scene.victims.length < scene.cluster.world.brokers.length;
       const verdict = hasIntactReplicas
         ? new ReplicatedTrial(scene, { ...NO_DAMAGE, random })

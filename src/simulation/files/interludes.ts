@@ -68,11 +68,12 @@ async function compact(scene: TrialScene): Promise<void> {
   await configure(cluster, tables, { 'min.cleanable.dirty.ratio': undefined });
 }
 
-async function recreate(scene: TrialScene): Promise<void> {
+/** Deletes the plain topics if they exist, and creates them again. */
+export async function recreate(scene: TrialScene): Promise<void> {
   const { cluster, promises } = scene;
   const names = cluster.named('plain');
-  scene.noteTopicIds();
-  for (const { failure } of orThrow(await cluster.run('a deletion', deleteTopics(cluster.admin, names))))
+  const existing = names.filter(name => cluster.stateOf(name) !== undefined);
+  for (const { failure } of orThrow(await cluster.run('a deletion', deleteTopics(cluster.admin, existing))))
     orThrow(failure);
   await cluster.until(() => firstOf(names, name => cluster.stateOf(name) && `${name} is not deleted`));
   await create(cluster, names);

@@ -4,14 +4,15 @@ import { isInternalTopic } from '../../model/topic_name.ts';
 import { ABOUT_CLIENTS, readReport } from '../run/reported_health.ts';
 import type { SimulatedDisk } from '../simulated_disk.ts';
 import { isWholeCopy } from './actions.ts';
-import { readCopiedLog } from './copied_log.ts';
+import { commonPart, readCopiedLog } from './copied_log.ts';
 import { findDifference } from './equal_replicas.ts';
 import type { Finding } from './errand.ts';
 import { CANNOT_KNOW } from './exemptions.ts';
-import { configure, create } from './prepared_disks.ts';
-import { emptyLog } from './promises.ts';
+import { recreate } from './interludes.ts';
+import { configure } from './prepared_disks.ts';
 import { RestoredLog } from './restored_log.ts';
 import { firstOf, type SampleCluster } from './sample_cluster.ts';
+import { isCompacted } from './sample_reader.ts';
 import { MAINTENANCE_MS, SEGMENT_RECORDS } from './sample_topics.ts';
 import { ALERTED_MS, tellsOf } from './single_trial.ts';
 import type { ActionTrial } from './trial.ts';
@@ -27,6 +28,8 @@ export class RestoredTrial {
   readonly #cluster: SampleCluster;
   readonly #trial: ActionTrial;
   readonly #copies: readonly SimulatedDisk[];
+  /** The topics about which nothing is promised. */
+  readonly #unjudged: readonly string[];
   readonly #logs: RestoredLog[] = [];
   /** The trial goes on after these, so that one topic's violation does not hide those of others. */
   readonly #violations: string[] = [];
@@ -36,6 +39,10 @@ export class RestoredTrial {
     this.#cluster = scene.cluster;
     this.#trial = trial;
     this.#copies = scene.victims.map(({ disk }) => disk.copy());
+    this.#unjudged = [
+      ...(CANNOT_KNOW.transactions(trial) ? scene.cluster.named('payments') : []),
+      ...(CANNOT_KNOW.recreatedTopic(trial) ? scene.cluster.named('plain') : []),
+    ];
   }
 
   /** @throws the violations, one on each line */
@@ -67,8 +74,12 @@ export class RestoredTrial {
       this.#deny(reused, `${name} is known to have reached ${knownEnd}, but uses offsets again`);
     }
     if (this.#violations.length > 0) return;
+    if (CANNOT_KNOW.recreatedTopic(this.#trial)) await recreate(scene);
     await cluster.untilInSync();
-    await cluster.until(() => findDifference(cluster), { everyMs: MAINTENANCE_MS });
+    const mayDiffer = (topic: string) =>
+      CANNOT_KNOW.longerReplicas(this.#trial) && isCompacted(cluster, topic);
+    const equal = cluster.topicNames.filter(topic => !mayDiffer(topic));
+    await cluster.until(() => findDifference(cluster, equal), { everyMs: MAINTENANCE_MS });
     await this.#judgeRetention(restoredMs);
   }
 
@@ -77,28 +88,30 @@ export class RestoredTrial {
   }
 
   async #visit(visit: Visit): Promise<Finding[]> {
-    const isFatal = ({ kind }: Finding) => kind === 'wrong' || isWholeCopy(this.#trial);
-    const findings = await this.#scene.visit(visit, { isFatal });
+    const isJudged = ({ topics }: Finding) => !this.#unjudged.includes(topics[0]!);
+    const isFatal = (each: Finding) => isJudged(each) && (each.kind === 'wrong' || isWholeCopy(this.#trial));
+    const findings = (await this.#scene.visit(visit, { isFatal })).filter(isJudged);
     const fatal = findings.find(isFatal);
     if (fatal !== undefined) throw new Error(`After the restart, ${fatal.kind}: ${fatal.text}`);
     return findings;
   }
 
   async #readCopies(): Promise<void> {
-    const [{ logsById, promises }, cluster] = [this.#scene, this.#cluster];
+    const [{ promises, victims }, cluster] = [this.#scene, this.#cluster];
     for (const topic of cluster.topics) {
       const { kind, name } = topic;
+      if (this.#unjudged.includes(name)) continue;
       const sharesName = kind === 'plain' && this.#trial.interlude === 'recreated';
-      if (sharesName && CANNOT_KNOW.laterTopic(this.#trial)) {
-        if (cluster.stateOf(name) === undefined) await create(cluster, [name]);
-        promises.logs.set(name, logsById.get(cluster.idOf(name)) ?? emptyLog());
-      }
       const copied = { name, id: cluster.idOf(name), sharesName };
       const copies = await cluster.run(
         'a read',
         Promise.all(this.#copies.map(disk => readCopiedLog(disk, copied))),
       );
-      this.#logs.push(new RestoredLog(topic, promises.logs.get(name)!, copies));
+      const isComplete = (at: number) =>
+        cluster.replicaAt(victims[at]!, name)?.log?.completeness === 'complete';
+      const trusted = copies.filter((_, at) => CANNOT_KNOW.longerReplicas(this.#trial) && isComplete(at));
+      const judged = trusted.length === 0 ? copies : [trusted.reduce(commonPart)];
+      this.#logs.push(new RestoredLog(topic, promises.logs.get(name)!, judged));
     }
     if (CANNOT_KNOW.laterCommits(this.#trial))
       for (const commit of promises.commits.slice(this.#scene.prepared.promises.commits.length))

@@ -41,8 +41,10 @@ export const FAULTS = [
 ] as const;
 
 export type Action =
-  /** The directory of the running node is copied file by file. */
+  /** The directory of the running node is copied file by file. A folder is copied again if one of its segments was deleted meanwhile. */
   | 'live-copy'
+  /** The same, but such a folder stays torn. */
+  | 'torn-copy'
   /** After a clean stop it is copied again over the first copy, as by rsync without `--delete`. */
   | 'two-passes'
   /** `cp -r data/* new/` */

@@ -4,7 +4,7 @@ import type { Finding } from './errand.ts';
 import { LIKE_TORN_WRITES } from './exemptions.ts';
 import { type Damage, inflict } from './file_faults.ts';
 import { loadDisks, type PreparedDisks, writeRound } from './prepared_disks.ts';
-import type { PromisedLog, Promises } from './promises.ts';
+import type { Promises } from './promises.ts';
 import { SampleCluster } from './sample_cluster.ts';
 import { SampleReader } from './sample_reader.ts';
 import { SampleWriter } from './sample_writer.ts';
@@ -27,8 +27,6 @@ export class TrialScene {
   readonly prepared: PreparedDisks;
   readonly promises: Promises;
   readonly victims: readonly WorldNode[];
-  /** By topic id, also for deleted topics. */
-  readonly logsById = new Map<string, PromisedLog>();
   readonly #reader: SampleReader;
   #writer: SampleWriter;
 
@@ -67,11 +65,6 @@ export class TrialScene {
   async settle(): Promise<void> {
     await this.cluster.sleep(LIKE_TORN_WRITES.newestWritesMs);
     await this.cluster.untilInSync();
-    this.noteTopicIds();
-  }
-
-  noteTopicIds(): void {
-    for (const [topic, log] of this.promises.logs) this.logsById.set(this.cluster.idOf(topic), log);
   }
 
   /** Restarts the applications that write. */
