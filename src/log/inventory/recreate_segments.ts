@@ -160,11 +160,12 @@ function basesOutside(
   { localStartOffset, lostEnd, recoveryPoint, segments, startOffset }: ListedLog,
   sizes: FoundFolder['sizes'],
 ): Offset[] {
-  const [first, last] = [segments[0], segments.at(-1)];
-  if (first === undefined || last === undefined || lostEnd > 0n) return [];
-  const isBefore = (base: Offset) => localStartOffset > startOffset && base < first.baseOffset;
-  const isAfter = (base: Offset) =>
-    base > last.baseOffset && base >= last.endOffset && (base !== recoveryPoint || sizes.get(base) !== 0);
+  const [first] = segments;
+  if (first === undefined || lostEnd > 0n) return [];
+  const isTiered = localStartOffset > startOffset;
+  const isBefore = (base: Offset) => isTiered && base < localStartOffset && base < first.baseOffset;
+  // The entry may leave out the last segments before the end.
+  const isAfter = (base: Offset) => base > recoveryPoint || (base === recoveryPoint && sizes.get(base) !== 0);
   const outside = [...sizes.keys()].filter(base => isBefore(base) || isAfter(base));
   // A folder with a later end was put back as a whole.
   return outside.length > 0 && readSyncedMark(disk, directory).offset <= recoveryPoint ? outside : [];
