@@ -1,4 +1,3 @@
-import type { ListedLog } from '../messages/storage/inventory.ts';
 import type { LeaderEpoch, Offset, PartitionIndex, Uuid } from '../model/ids.ts';
 import type { Clock, Disk, DiskError, Logger, Random } from '../model/ports.ts';
 import type { SchemaRules } from '../records/check_schemas.ts';
@@ -10,6 +9,7 @@ import type { LogConfig } from './log_config.ts';
 import type { ProducerBudget } from './producers/producer_budget.ts';
 import type { AppendOrigin } from './producers/producer_state.ts';
 import type { TransactionAppend } from './producers/transaction_guards.ts';
+import type { FoundEntry } from './recovery/log_evidence.ts';
 import type { Segment } from './segments/segment.ts';
 import type { BatchChunks, ReadBounds, TailCache } from './segments/tail_cache.ts';
 import type { DirectoryRoom, WriteKind } from './space/directory_room.ts';
@@ -92,7 +92,7 @@ export interface OpenLogOptions {
   /** The stored high watermark. */
   readonly highWatermark: Offset;
   /** The log's entry in an inventory that counts. */
-  readonly listed?: ListedLog | undefined;
+  readonly listed?: FoundEntry | undefined;
   /** The offset up to which the log was synced, according to that inventory. */
   readonly syncedEnd?: Offset;
   /**

@@ -152,6 +152,13 @@ export class FollowedPartition {
     return this.#isEndConfirmed;
   }
 
+  /** Whether the log is an older copy, which may lack segments, and the leader has never lost the records that came after it. */
+  isWorseCopy(leaderHighWatermark: bigint): boolean {
+    const { damage } = this.log;
+    if (!damage.isOlderCopy || this.#mayLead) return false;
+    return leaderHighWatermark >= damage.lostEnd && (this.partition.state?.lostEnd ?? 0n) < damage.lostEnd;
+  }
+
   /** Removes the records from `offset` on. Committed ones stay if the follower may object, and else go to the trash. */
   async truncateTo(offset: Offset): Promise<Failure | undefined> {
     const { log, partition, role } = this;
@@ -209,8 +216,9 @@ export class FollowedPartition {
     });
   }
 
-  /** Deletes all records, to copy the leader's log again: tombstones or markers that this one lacks have expired. */
+  /** Deletes all records, to copy the leader's log again. */
   copyAgain(leaderStart: Offset): Promise<Failure | undefined> {
+    this.log.damage.copyReplaced();
     return this.partition.asFollower.truncate(this.role, log => log.truncateFullyAndStartAt(leaderStart));
   }
 

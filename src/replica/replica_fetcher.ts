@@ -507,6 +507,13 @@ export class ReplicaFetcher {
       this.#busy(followed, followed.startOverAt(logStartOffset));
       return;
     }
+    if (followed.isWorseCopy(data.highWatermark)) {
+      this.#options.logger.warn('A follower copies its log again, because its folder is an older copy', {
+        partition: partition.name,
+      });
+      this.#busy(followed, followed.copyAgain(logStartOffset));
+      return;
+    }
     const records = data.records?.[0] ?? NO_RECORDS;
     if (records.length > 0 && this.#handleExpired(followed, data)) return;
     if (records.length > 0) this.#uncache(followed);

@@ -2,16 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SimulatedMount } from '../../src/simulation/simulated_mount.ts';
 import { numbered, TrashWorld } from '../trash/trash_world.ts';
-import {
-  diskOf,
-  FOLDER,
-  firstSegment,
-  lossesIn,
-  partitionOf,
-  start,
-  stateOf,
-  stop,
-} from './stopped_brokers.ts';
+import { diskOf, FOLDER, lossesIn, partitionOf, start, stateOf, stop } from './stopped_brokers.ts';
 
 type Files = ReadonlyMap<string, Buffer>;
 
@@ -95,16 +86,18 @@ test('the latest folder can be put back after an older folder', async () => {
   assert.deepEqual([await world.read('orders'), await lossesIn(world)], [records, []]);
 });
 
-test('an older folder without its first segment costs the other replicas nothing', async () => {
-  const { disk, older, records, world } = await withOlderFolder([2, 3, 4], at => 19 - (at % 3));
-  replaceFolder(disk, older);
-  disk.remove(firstSegment(FOLDER));
-  await start(world, 2, 3, 4);
-  await world.until(() => stateOf(world).leader === 2, 400_000);
-  await world.time.advance(2_000);
-  const keptOf = (values: readonly string[]) => values.slice(0, 17);
-  assert.deepEqual(keptOf(await world.read('orders')), keptOf(records));
-});
+for (const [at, which] of ['first', 'second'].entries()) {
+  test(`an older folder without its ${which} segment costs the other replicas nothing`, async () => {
+    const { disk, older, records, world } = await withOlderFolder([2, 3, 4], at => 19 - (at % 3));
+    replaceFolder(disk, older);
+    disk.remove([...older.keys()].filter(path => path.endsWith('.log'))[at]!);
+    await start(world, 2, 3, 4);
+    await world.until(() => stateOf(world).leader === 2, 400_000);
+    await world.time.advance(2_000);
+    const keptOf = (values: readonly string[]) => values.slice(0, 17);
+    assert.deepEqual(keptOf(await world.read('orders')), keptOf(records));
+  });
+}
 
 test('a journal that is copied after a first start without it brings its records back', async () => {
   const world = await TrashWorld.start(1);
@@ -150,3 +143,22 @@ test('a topic with write caching that is created again starts at offset 0, witho
   await world.write('orders', 0, 1);
   assert.deepEqual([partitionOf(world, 1).log!.endOffset, await lossesIn(world)], [1n, []]);
 });
+
+for (const ids of [[1], [2, 3, 4]]) {
+  test(`a lost cache does not stop a partition whose older records are deleted, on the brokers ${ids}`, async () => {
+    const world = await TrashWorld.start(ids.length as 1 | 3);
+    await world.create('orders', { ...ONE_SEGMENT, 'write.caching': 'true' });
+    await world.write('orders', 0, 10);
+    await world.trim('orders', 10n);
+    await world.applyRetention();
+    await world.time.advance(1_000);
+    await world.write('orders', 10, 20);
+    await world.time.advance(6_000);
+    for (const machine of world.brokers) machine.kill();
+    for (const machine of world.brokers) machine.disk.crash('drop-unsynced');
+    await start(world, ...ids);
+    await world.write('orders', 20, 21);
+    assert.match((await lossesIn(world)).join(), /offsets 10 to 19$/);
+    assert.equal(partitionOf(world, stateOf(world).leader).log!.endOffset, 21n);
+  });
+}

@@ -21,6 +21,8 @@ const COPY_BYTES = 1024 * 1024;
 export interface Loss extends Pick<Hole, 'offset' | 'endOffset'> {
   /** Whether the log has other records at these offsets. */
   readonly isFork?: boolean;
+  /** Known only to the process that finds the loss: the records went with the page `cache`, or the folder is an older `copy`. */
+  readonly cause?: 'cache' | 'copy';
 }
 
 /** @throws {DiskError} */

@@ -76,6 +76,7 @@ export class LogDamage {
   readonly #endLosses: Set<Loss>;
   #acceptedEnd: Loss | undefined;
   #tierEnd: 'wanted' | 'taken' | undefined;
+  #isOlderCopy: boolean;
   #foundCount = 0;
   #listener: (() => void) | undefined;
   #markedSegments: readonly Offset[];
@@ -89,6 +90,7 @@ export class LogDamage {
     this.#core = core;
     this.#uncheckedEnd = recoveryPoint;
     const { loss } = report;
+    this.#isOlderCopy = loss?.cause === 'copy';
     this.#forks = losses.filter(({ isFork }) => isFork);
     const isEarlier = (each: Loss) =>
       !each.isFork && (each.offset !== loss?.offset || each.endOffset !== loss.endOffset);
@@ -185,11 +187,25 @@ export class LogDamage {
     return ends.filter(end => end > this.#core.endOffset).reduce(maxOffset, asOffset(0n));
   }
 
-  /** Whether the log has lost all its local records. As a leader it would give out their offsets again. */
+  /** Whether the log has lost all its local records, and somebody may put them back. As a leader it would give out their offsets again. */
   get isLost(): boolean {
+    if (this.#losses.length === 0) return false;
+    const { endOffset, localLogStartOffset } = this.#core;
     return (
-      this.#losses.length > 0 && this.lostEnd > 0n && this.#core.endOffset === this.#core.localLogStartOffset
+      [...this.#endLosses].some(({ cause }) => cause !== 'cache') &&
+      this.lostEnd > 0n &&
+      endOffset === localLogStartOffset
     );
+  }
+
+  /** Whether the log is an older copy, whose segments no inventory confirms. */
+  get isOlderCopy(): boolean {
+    return this.#isOlderCopy;
+  }
+
+  /** To be called when the records of an older copy are deleted. */
+  copyReplaced(): void {
+    this.#isOlderCopy = false;
   }
 
   /** Sets the function that is called when damage is found, and calls it if the log needs care already. */

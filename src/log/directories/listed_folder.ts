@@ -13,6 +13,7 @@ import { compareSegments } from '../inventory/foreign_segments.ts';
 import { segmentSizes } from '../inventory/recreate_segments.ts';
 import type { LogServices } from '../log_types.ts';
 import { verdictOf } from '../recovery/decision_table.ts';
+import type { FoundEntry } from '../recovery/log_evidence.ts';
 import type { StoredOffsets } from './directory_offsets.ts';
 import type { LogDirectory } from './log_directory.ts';
 import { OffsetFile } from './offset_checkpoint.ts';
@@ -37,7 +38,7 @@ export async function findListed(
   { disk, random }: LogServices,
   directory: LogDirectory,
   wanted: WantedLog,
-): Promise<ListedLog | Failure | undefined> {
+): Promise<FoundEntry | Failure | undefined> {
   const { name, topicId } = wanted;
   const { damagedFiles, inventory } = directory;
   const listed = inventory.listed(name);
@@ -101,7 +102,7 @@ function compareIds(stored: Uuid | undefined, wanted: Uuid): FolderFacts['topicI
 }
 
 /** @returns the entry of a copy: all of it is checked and compacted again, and later offsets are lost @throws {DiskError} */
-async function takeCopy(disk: Disk, directory: LogDirectory, listed: ListedLog): Promise<ListedLog> {
+async function takeCopy(disk: Disk, directory: LogDirectory, listed: ListedLog): Promise<FoundEntry> {
   const { damagedFiles, inventory, offsets } = directory;
   const { localStartOffset, lostEnd, name, recoveryPoint, segments } = listed;
   const folder = directory.pathOf(name);
@@ -122,6 +123,7 @@ async function takeCopy(disk: Disk, directory: LogDirectory, listed: ListedLog):
   return {
     ...listed,
     segments: lacksStart ? [{ ...first, endOffset: copyStart }] : [],
+    isCopy: true,
     isTruncated: true,
     recoveryPoint: localStartOffset,
     lostEnd: ends.map(asOffset).reduce(maxOffset),

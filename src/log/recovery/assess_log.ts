@@ -83,7 +83,7 @@ interface Assessment {
 }
 
 export function assessLog(evidence: LogEvidence, found: FoundEnd): Assessment {
-  const { highWatermark, isClean, logStartOffset, recoveryPoint } = evidence.stored;
+  const { config, highWatermark, isClean, listed, logStartOffset, recoveryPoint } = evidence.stored;
   const acknowledgedFrom = sourceOf(evidence);
   const lostEnd = maxOffset(lostSyncedEnd(evidence, found), lostListedEnd(evidence));
   const storedEnd = maxOffset(highWatermark, recoveryPoint);
@@ -99,11 +99,11 @@ export function assessLog(evidence: LogEvidence, found: FoundEnd): Assessment {
     end,
     isMarkedIncomplete,
   });
+  if (completeness !== 'lost end') return { completeness, loss: undefined };
   const endOffset = acknowledgedFrom === 'elsewhere' ? maxOffset(lostEnd, storedEnd) : lostEnd;
-  return {
-    completeness,
-    loss: completeness === 'lost end' ? { offset: found.offset, endOffset } : undefined,
-  };
+  const isOfCache = end === 'before stored' && config.writeCaching;
+  const cause = listed?.isCopy === true ? 'copy' : isOfCache ? 'cache' : undefined;
+  return { completeness, loss: { offset: found.offset, endOffset, ...(cause && { cause }) } };
 }
 
 /** Judges a log that has neither a folder nor an entry in the inventory. Without stored offsets, it had not been created yet. */

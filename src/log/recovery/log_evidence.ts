@@ -8,6 +8,9 @@ import { CACHING_MARK } from './caching_mark.ts';
 import { FAILED_SYNC_MARK } from './failed_sync_mark.ts';
 import { INCOMPLETE_MARK } from './incomplete_mark.ts';
 
+/** An entry of the inventory. With `isCopy` it was adapted to a folder from another time. */
+export type FoundEntry = ListedLog & { readonly isCopy?: true };
+
 /** The facts about a log that are kept outside its folder. */
 export interface StoredFacts {
   /** Whether the last broker that had the log open closed it. */
@@ -18,7 +21,7 @@ export interface StoredFacts {
   readonly logStartOffset: Offset;
   readonly highWatermark: Offset;
   /** The log's entry in the inventory, and the offset up to which the inventory knows it to be durable. */
-  readonly listed: ListedLog | undefined;
+  readonly listed: FoundEntry | undefined;
   readonly syncedEnd: Offset;
   readonly config: { readonly writeCaching: boolean; readonly cleanupPolicy: { readonly compact: boolean } };
 }

@@ -33,7 +33,11 @@ export function skipLostEnd(replica: Replica, when: Occasion): void {
   if (when === 'elected') skipEndLostByAll(replica, log);
   const { acceptedEnd, losses } = log.damage;
   if (losses.length === 0 && acceptedEnd === undefined) return;
-  const ends = isDue(replica, when) ? losses.map(({ endOffset }) => endOffset) : [];
+  // Nobody can put a page cache back.
+  const due = isDue(replica, when)
+    ? losses
+    : losses.filter(({ cause }) => cause === 'cache' && when === 'elected');
+  const ends = due.map(({ endOffset }) => endOffset);
   if (acceptedEnd?.offset === log.endOffset && when === 'elected') ends.push(acceptedEnd.endOffset);
   log.skipLostOffsets(ends.reduce(maxOffset, log.endOffset), replica.leaderEpoch);
 }
