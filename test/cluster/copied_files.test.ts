@@ -117,6 +117,44 @@ test('a journal that is copied after a first start without it brings its records
   assert.deepEqual([await world.read('orders'), await lossesIn(world)], [numbered(0, 40), []]);
 });
 
+// The first frame of the journal would fit exactly behind five records.
+for (const count of [0, 5]) {
+  test(`an old journal adds nothing to a topic that was created again, with ${count} records`, async () => {
+    const world = await TrashWorld.start(1);
+    await world.create('orders', ONE_SEGMENT);
+    await world.write('orders', 0, 10);
+    const disk = diskOf(world, 1);
+    const journal = journalOf(disk);
+    await world.delete('orders');
+    await world.create('orders', ONE_SEGMENT);
+    await world.write('orders', 0, count);
+    await stop(world, 1);
+    await start(world, 1);
+    await stop(world, 1);
+    put(disk, journal);
+    await start(world, 1);
+    assert.deepEqual(await world.read('orders'), numbered(0, count));
+  });
+}
+
+test('later segments that are copied without dotfiles into an older data directory are used', async () => {
+  const world = await TrashWorld.start(1);
+  await world.create('orders');
+  await world.write('orders', 0, 10);
+  await stop(world, 1);
+  const { disk } = world.machine(1);
+  const older = disk.copy();
+  await start(world, 1);
+  await world.write('orders', 10, 40);
+  await stop(world, 1);
+  const later = filesIn(diskOf(world, 1), FOLDER, name => !name.startsWith('.'));
+  diskOf(world, 1).removeDirectory('/data');
+  disk.fillFrom(older);
+  put(diskOf(world, 1), later);
+  await start(world, 1);
+  assert.deepEqual(await world.read('orders'), numbered(0, 40));
+});
+
 test('a quiet log is complete after a crash, although a first pass of rsync had left its marks', async () => {
   const world = await TrashWorld.start(1);
   await world.create('orders', ONE_SEGMENT);

@@ -114,10 +114,12 @@ export class Inventory {
    * Whether a clean shutdown has made the frames of a ticket needless. It has not if a later process closed the log, and
    * the ticket names its last segment: that process may have started without the journal.
    */
-  hasClosed(name: string, { baseOffset, incarnationId }: Ticket): boolean {
+  hasClosed(name: string, { baseOffset, incarnationId, topicId }: Ticket): boolean {
     // The mark alone may be left from an earlier copy.
     if (this.#cleanShutdown === undefined || !this.#explainsShutdown) return false;
-    const lastBase = this.#unopened.get(name)?.segments.at(-1)?.baseOffset ?? 0n;
+    const listed = this.#unopened.get(name);
+    if (listed === undefined || (topicId !== ZERO_UUID && topicId !== listed.topicId)) return true;
+    const lastBase = listed.segments.at(-1)?.baseOffset ?? 0n;
     return incarnationId === this.#found!.incarnationIds[0] || baseOffset < lastBase;
   }
 

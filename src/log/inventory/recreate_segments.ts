@@ -160,12 +160,18 @@ function basesOutside(
   { localStartOffset, lostEnd, recoveryPoint, segments, startOffset }: ListedLog,
   sizes: FoundFolder['sizes'],
 ): Offset[] {
-  const [first] = segments;
-  if (first === undefined || lostEnd > 0n) return [];
+  const [first, last] = [segments[0], segments.at(-1)];
+  if (first === undefined || last === undefined || lostEnd > 0n) return [];
   const isTiered = localStartOffset > startOffset;
   const isBefore = (base: Offset) => isTiered && base < localStartOffset && base < first.baseOffset;
-  // The entry may leave out the last segments before the end.
-  const isAfter = (base: Offset) => base > recoveryPoint || (base === recoveryPoint && sizes.get(base) !== 0);
+  const lastBase = asOffset(last.baseOffset);
+  const writtenMs = (base: Offset) =>
+    disk.modifiedMs(`${directory}/${segmentFileName(base, FileSuffix.log)}`);
+  // Later records of this log, which somebody has put back, are in newer files or have lengthened the last segment.
+  const isAfter = (base: Offset) =>
+    (base > recoveryPoint || (base === recoveryPoint && sizes.get(base) !== 0)) &&
+    sizes.get(lastBase) === Number(last.sizeBytes) &&
+    writtenMs(base) < writtenMs(lastBase);
   const outside = [...sizes.keys()].filter(base => isBefore(base) || isAfter(base));
   // A folder with a later end was put back as a whole.
   return outside.length > 0 && readSyncedMark(disk, directory).offset <= recoveryPoint ? outside : [];

@@ -1,5 +1,5 @@
 import type { JournalHead, Ticket } from '../../messages/storage/journal.ts';
-import type { Offset, Uuid } from '../../model/ids.ts';
+import type { Uuid } from '../../model/ids.ts';
 import type { Clock, Disk, DiskFile, Timer } from '../../model/ports.ts';
 import { ignoringDiskErrors } from '../files/durable_file.ts';
 import type { DirectoryRoom } from '../space/directory_room.ts';
@@ -111,13 +111,16 @@ export class Journal {
   }
 
   /** Lets a log make its ticket durable. It gets none if the journal can't be used now. */
-  async admit(baseOffset: Offset, join: (ticket: Ticket | undefined) => Promise<void>): Promise<void> {
+  async admit(
+    segment: Pick<Ticket, 'baseOffset' | 'topicId'>,
+    join: (ticket: Ticket | undefined) => Promise<void>,
+  ): Promise<void> {
     const { directoryId, incarnationId } = this.#options;
     this.#joiningCount++;
     this.#opening ??= this.#open();
     const isOpen = (await this.#opening) && this.#files !== undefined && this.isOn;
     const ticket = isOpen
-      ? { directoryId, incarnationId, baseOffset, number: this.#ticketCount++ }
+      ? { directoryId, incarnationId, ...segment, number: this.#ticketCount++ }
       : undefined;
     if (ticket !== undefined) this.#tickets.add(ticket);
     await join(ticket);

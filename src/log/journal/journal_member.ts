@@ -1,7 +1,9 @@
 import { Ticket } from '../../messages/storage/journal.ts';
 import { failed } from '../../model/failure.ts';
+import type { Uuid } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
 import type { TaskSlots } from '../../model/tasks/task_slots.ts';
+import { ZERO_UUID } from '../../model/uuid.ts';
 import { encodeChecked } from '../../records/checked_message.ts';
 import type { Durability, LogEnd } from '../durability.ts';
 import type { OpenFiles } from '../files/open_files.ts';
@@ -20,7 +22,7 @@ interface MemberLog {
     fileDamaged(path: string, problem: string): void;
   };
   readonly syncSlots: TaskSlots;
-  readonly options: { readonly owner: { readonly journal?: Journal | undefined } };
+  readonly options: { readonly topicId?: Uuid; readonly owner: { readonly journal?: Journal | undefined } };
   readonly directory: string;
   readonly config: { readonly writeCaching: boolean };
   readonly segments: { readonly active: Segment };
@@ -149,7 +151,10 @@ export class JournalMember {
     if (config.writeCaching || !cachingMark.isAbsent) return;
     this.#state = 'joining';
     const { active } = segments;
-    this.#changing = this.#journal.admit(active.baseOffset, ticket => this.#join(active, ticket));
+    this.#changing = this.#journal.admit(
+      { baseOffset: active.baseOffset, topicId: this.#log.options.topicId ?? ZERO_UUID },
+      ticket => this.#join(active, ticket),
+    );
   }
 
   async #join(segment: Segment, ticket: Ticket | undefined): Promise<void> {

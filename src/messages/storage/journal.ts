@@ -19,6 +19,13 @@ export type JournalHead = MessageOf<typeof JournalHead>;
 /** A file in a log's folder. While it exists, the frames with its number are the end of the segment that it names. */
 export const Ticket = message(
   { name: 'JournalTicket', versions: '0', flexible: '0+' },
-  { directoryId: uuid('0+'), incarnationId: uuid('0+'), baseOffset: int64('0+'), number: int32('0+') },
+  {
+    directoryId: uuid('0+'),
+    incarnationId: uuid('0+'),
+    baseOffset: int64('0+'),
+    number: int32('0+'),
+    /** Zero in the tickets of 0.3.0. */
+    topicId: uuid('0+', { tag: 0 }),
+  },
 );
 export type Ticket = MessageOf<typeof Ticket>;
