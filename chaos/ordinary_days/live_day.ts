@@ -22,6 +22,8 @@ const SETTINGS = [
 const MARGIN_MS = 1_500;
 /** Time for clients to end their backoff after an event. */
 const RECOVERY_MS = 12_000;
+/** After an outage, kafka-python sleeps through `reconnect_backoff_max_ms` and its jitter before it asks for metadata again. */
+const PYTHON_RECOVERY_MS = 36_000;
 const READ_PATIENCE_MS = 45_000;
 const READERS_AT_ONCE = 6;
 
@@ -110,7 +112,10 @@ class LiveDay {
     await EVENTS[event](this.#scene, choice);
     await untilWhole(this.#scene);
     this.#log(`${event} is over`);
-    for (const { sender } of services) sender.calmFromMs = performance.now() + RECOVERY_MS;
+    for (const { plan, sender } of services) {
+      const isAsleep = event === 'outage' && plan.client === 'kafka-python';
+      sender.calmFromMs = performance.now() + (isAsleep ? PYTHON_RECOVERY_MS : RECOVERY_MS);
+    }
     await sleep(MARGIN_MS);
     for (const service of services) service.stopTraffic();
     await Promise.all(services.map(service => this.#recover(service, event)));
