@@ -155,6 +155,19 @@ test('later segments that are copied without dotfiles into an older data directo
   assert.deepEqual(await world.read('orders'), numbered(0, 40));
 });
 
+test('a quiet log keeps its last segment through a restart, a kill and a restart', async () => {
+  const world = await TrashWorld.start(1);
+  await world.create('orders');
+  await world.write('orders', 0, 39);
+  for (const isKilled of [false, true, false]) {
+    await world.time.advance(1_000);
+    if (isKilled) world.machine(1).kill();
+    else await stop(world, 1);
+    await start(world, 1);
+  }
+  assert.deepEqual([await world.read('orders'), await lossesIn(world)], [numbered(0, 39), []]);
+});
+
 test('a quiet log is complete after a crash, although a first pass of rsync had left its marks', async () => {
   const world = await TrashWorld.start(1);
   await world.create('orders', ONE_SEGMENT);

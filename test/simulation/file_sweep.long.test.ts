@@ -111,6 +111,7 @@ for (const name of [
   'single/stop/action/two-passes/instant/compacted',
   'single/stop/action/older-folder/cold/compacted',
   'single/stop/action/freed-space/plain',
+  'single/power-cut/action/no-dotfiles/plain',
   'all/kill/action/live-copy/files1/compacted',
   'all/kill/action/live-copy/folders1/recreated',
   'all/stop/action/older-folder/cold/plain',

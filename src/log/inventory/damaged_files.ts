@@ -3,6 +3,8 @@ import type { Clock, Logger } from '../../model/ports.ts';
 export interface DamagedFile {
   readonly path: string;
   readonly problem: string;
+  /** Whether acknowledged records may be gone with it, although no log shows which. */
+  readonly mayHideLoss?: boolean;
 }
 
 /** Files are reported for this long, also when they are repaired: their disk needs a look. */
@@ -21,12 +23,13 @@ export class DamagedFiles {
     this.#logger = logger;
   }
 
-  add(path: string, problem: string): void {
+  add(path: string, problem: string, { mayHideLoss = false } = {}): void {
     this.#logger.error('Found a damaged file', { path, problem });
     if (this.recent === undefined) {
       this.#first = { path, problem };
       this.#count = 0;
     }
+    if (mayHideLoss) this.#first = { path, problem, mayHideLoss };
     this.#count++;
     this.#lastMs = this.#clock.monotonicMs();
   }

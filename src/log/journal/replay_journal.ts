@@ -3,6 +3,7 @@ import { Pacer } from '../../model/pacer.ts';
 import type { Clock, Disk, Logger } from '../../model/ports.ts';
 import { DiskError } from '../../model/ports.ts';
 import { TaskSlots } from '../../model/tasks/task_slots.ts';
+import type { DamagedFiles } from '../inventory/damaged_files.ts';
 import { CACHING_MARK } from '../recovery/caching_mark.ts';
 import { isOutOfSpace } from '../space/reserve_file.ts';
 import { removeJournalFiles } from './journal_files.ts';
@@ -16,7 +17,7 @@ interface ReplayedDirectory extends JournalDirectory {
   readonly wasCleanShutdown: boolean;
   readonly inventory: { hasClosed(name: string, ticket: Ticket): boolean };
   readonly unopenedLogs: ReadonlyMap<string, unknown>;
-  readonly damagedFiles: { add(path: string, problem: string): void };
+  readonly damagedFiles: Pick<DamagedFiles, 'add'>;
 }
 
 /**
@@ -67,7 +68,9 @@ export async function replayJournal(
   const name = journal.hasHead ? JOURNAL_FILES.join(' or ') : JOURNAL_HEAD_FILE;
   // A power cut brings back a ticket whose removal was not synced. Its log has no mark, and needs no journal any more.
   if (journal.problem !== undefined && (journal.hasHead || replayed.incompleteLogs > 0))
-    directory.damagedFiles.add(`${directory.path}/${name}`, `the journal is not whole: ${journal.problem}`);
+    directory.damagedFiles.add(`${directory.path}/${name}`, `the journal is not whole: ${journal.problem}`, {
+      mayHideLoss: replayed.incompleteLogs > 0,
+    });
   const fields = {
     directory: directory.path,
     ...replayed,

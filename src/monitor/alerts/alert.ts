@@ -16,7 +16,7 @@ export interface Finding {
    */
   readonly causes?: readonly number[];
   /** Replaces the `health` of the rule for this finding. */
-  readonly health?: 'yellow' | 'red';
+  readonly health?: 'green' | 'yellow' | 'red';
 }
 
 /** The findings of a rule, with its settings. */

@@ -60,12 +60,15 @@ export const DAMAGE_RULES: readonly Rule<
   {
     name: 'DamagedFiles',
     setting: 'damaged.files',
+    health: 'yellow',
     find: ({ nodeId, damagedFiles }) =>
-      damagedFiles.map(({ count, logDirectory, path, problem }) => ({
+      damagedFiles.map(({ count, logDirectory, mayHideLoss, path, problem }) => ({
         labels: { broker: String(nodeId), logDirectory },
         value: count,
+        health: mayHideLoss ? 'yellow' : 'green',
         summary:
           `Node ${nodeId} found ${path} damaged: ${problem}.${count > 1 ? ` Its log names ${count - 1} more.` : ''} ` +
+          (mayHideLoss ? 'Its logs may lack their last records. ' : '') +
           'It repairs what other files or replicas have. Check the disk, and whether a program or person changes its files.',
         command: 'odradek cluster health',
       })),

@@ -12,12 +12,14 @@ export function conditionsOf<View>(
   return rules.flatMap(({ find, health, name, setting }) => {
     if (health === undefined) return [];
     const { findings = [] } = findingsOf(find(view, ruleSettings(parts.node.current, setting).threshold));
-    return findings.map(finding => ({
-      name,
-      isRed: (finding.health ?? health) === 'red',
-      text: withMachine(finding, parts).summary,
-      command: finding.command,
-    }));
+    return findings
+      .filter(finding => finding.health !== 'green')
+      .map(finding => ({
+        name,
+        isRed: (finding.health ?? health) === 'red',
+        text: withMachine(finding, parts).summary,
+        command: finding.command,
+      }));
   });
 }
 

@@ -85,13 +85,18 @@ export const LIKE_TORN_WRITES = {
 export const FAIR_ALERTS: Readonly<Record<string, string>> = {
   // A later time in the file can't be told from a clock that has gone back. The alert reports no loss.
   '.trusted-time': 'ClockInDoubt',
+  // A node can't know that the page cache has kept the journal's records, so its health is yellow.
+  '.journal-0': 'DamagedFiles',
+  '.journal-1': 'DamagedFiles',
+  '.journal-head': 'DamagedFiles',
 };
 
 /** Removing a `*.lost` file is a documented way to accept its loss, so the records may then be missing without a report. */
 export const acceptsLoss = ({ path, text }: Damage): boolean => path.endsWith('.lost') && text === 'removed';
 
 const isLiveCopy = ({ action }: ActionTrial) => action === 'live-copy';
-const lacksJournal = ({ action, timing }: ActionTrial) => action === 'no-dotfiles' && timing === 'power-cut';
+export const lacksJournal = ({ action, timing }: ActionTrial) =>
+  action === 'no-dotfiles' && timing === 'power-cut';
 /** Whether the logs of a copy end at different moments. */
 const hasSeveralEnds = (trial: ActionTrial) => isLiveCopy(trial) || lacksJournal(trial);
 

@@ -7,7 +7,7 @@ import { isWholeCopy } from './actions.ts';
 import { commonPart, readCopiedLog } from './copied_log.ts';
 import { findDifference } from './equal_replicas.ts';
 import type { Finding } from './errand.ts';
-import { CANNOT_KNOW } from './exemptions.ts';
+import { CANNOT_KNOW, lacksJournal } from './exemptions.ts';
 import { recreate } from './interludes.ts';
 import { configure } from './prepared_disks.ts';
 import { RestoredLog } from './restored_log.ts';
@@ -145,6 +145,7 @@ export class RestoredTrial {
         this.#violations.push(
           `Not reported (${isGreen ? 'health is green' : 'no alert'}), ${loss.kind}: ${loss.text}`,
         );
+    if (isGreen && lacksJournal(trial)) this.#violations.push('Health is green without the journal');
     if (!isWholeCopy(trial) || CANNOT_KNOW.pageCacheSurvived(trial)) return;
     const alarm = reports[0]!.health.reasons.find(({ status }) => status !== 'green');
     if (alarm !== undefined) this.#violations.push(`False alarm: ${alarm.text}`);
