@@ -159,6 +159,20 @@ export class FollowedPartition {
     return leaderHighWatermark >= damage.lostEnd && (this.partition.state?.lostEnd ?? 0n) < damage.lostEnd;
   }
 
+  /** Moves an older copy to the trash, since it may have records that are damaged at the leader. The log is then fetched again. */
+  async replaceCopy(): Promise<Failure | undefined> {
+    const { log, partition, role } = this;
+    const current = partition.asFollower.followedLog(role);
+    if (failed(current)) return current;
+    const start = log.logStartOffset;
+    const branch = await this.#guardians.logs.takeBranch(log, start);
+    if (failed(branch)) return branch;
+    const failure = await partition.asFollower.truncateTo(role, start, branch);
+    await branch?.finish();
+    if (failure === undefined) log.damage.copyReplaced();
+    return failure;
+  }
+
   /** Removes the records from `offset` on. Committed ones stay if the follower may object, and else go to the trash. */
   async truncateTo(offset: Offset): Promise<Failure | undefined> {
     const { log, partition, role } = this;
@@ -216,9 +230,8 @@ export class FollowedPartition {
     });
   }
 
-  /** Deletes all records, to copy the leader's log again. */
+  /** Deletes all records, to copy the leader's log again: tombstones or markers that this one lacks have expired. */
   copyAgain(leaderStart: Offset): Promise<Failure | undefined> {
-    this.log.damage.copyReplaced();
     return this.partition.asFollower.truncate(this.role, log => log.truncateFullyAndStartAt(leaderStart));
   }
 

@@ -511,7 +511,7 @@ export class ReplicaFetcher {
       this.#options.logger.warn('A follower copies its log again, because its folder is an older copy', {
         partition: partition.name,
       });
-      this.#busy(followed, followed.copyAgain(logStartOffset));
+      this.#busy(followed, followed.replaceCopy());
       return;
     }
     const records = data.records?.[0] ?? NO_RECORDS;

@@ -94,6 +94,7 @@ for (const [at, which] of ['first', 'second'].entries()) {
     await start(world, 2, 3, 4);
     await world.until(() => stateOf(world).leader === 2, 400_000);
     await world.time.advance(2_000);
+    assert.equal((await world.items()).length, 1);
     const keptOf = (values: readonly string[]) => values.slice(0, 17);
     assert.deepEqual(keptOf(await world.read('orders')), keptOf(records));
   });

@@ -203,7 +203,7 @@ export class LogDamage {
     return this.#isOlderCopy;
   }
 
-  /** To be called when the records of an older copy are deleted. */
+  /** To be called when the records of an older copy have left the log. */
   copyReplaced(): void {
     this.#isOlderCopy = false;
   }
