@@ -60,13 +60,21 @@ export interface Replica {
   isObjecting: boolean;
 }
 
+interface SentRecord {
+  readonly offset: number;
+  readonly epoch: number;
+  isAcknowledged: boolean;
+  /** Set if a later leader committed it while a replica without it had a record of a later epoch. */
+  hasRival?: true;
+}
+
 export interface State {
   metadata: Metadata;
   /** By id. */
   readonly replicas: readonly Replica[];
   demoted: NodeId | null;
   /** The records that clients have sent, without the batches that skip lost offsets. */
-  readonly records: { readonly offset: number; readonly epoch: number; isAcknowledged: boolean }[];
+  readonly records: SentRecord[];
   readonly left: Budget;
 }
 

@@ -131,9 +131,13 @@ export function commit(state: State, bounds: Bounds): void {
     // Time has passed, so that no follower outside of the in-sync replicas holds the commit back.
     const end = rebuild(state, leader, bounds).committedOffset(momentOf(leader, bounds, MAX_LAG_MS));
     leader.highWatermark = Math.max(leader.highWatermark, Number(end ?? 0n));
-    for (const record of state.records)
-      record.isAcknowledged ||=
-        record.offset < leader.highWatermark && leader.log[record.offset] === record.epoch;
+    for (const record of state.records) {
+      const { epoch, isAcknowledged, offset } = record;
+      if (isAcknowledged || offset >= leader.highWatermark || leader.log[offset] !== epoch) continue;
+      record.isAcknowledged = true;
+      if (state.replicas.some(({ log }) => log[offset] !== epoch && (log.at(-1) ?? -1) > epoch))
+        record.hasRival = true;
+    }
   }
 }
 

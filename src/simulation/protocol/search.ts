@@ -69,8 +69,11 @@ function brokenPromise({ metadata, records, replicas }: State, { loss }: Bounds)
   // Only the followers' objections guard against such a loss.
   if (loss === 'unseen') return undefined;
   const acknowledged = records.filter(({ isAcknowledged }) => isAcknowledged);
-  for (const { epoch, offset } of acknowledged) {
+  for (const { epoch, hasRival, offset } of acknowledged) {
     const has = ({ log }: Replica) => log[offset] === epoch;
+    // One of the page's limits: after a loss, a comparison prefers the rival unless a high watermark shows the commit.
+    if (hasRival && loss !== undefined && !replicas.some(each => has(each) && each.highWatermark > offset))
+      continue;
     if (replicas.some(has) && ![...metadata.isr, ...metadata.elr].every(id => has(replicas[id]!)))
       return 'a replica may lead without an acknowledged record that another replica has';
     const isReused = acknowledged.some(other => other.offset === offset && other.epoch !== epoch);
