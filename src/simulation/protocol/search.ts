@@ -64,17 +64,24 @@ function takesWrites({ metadata: { isr, leader }, replicas }: State, { minIsr }:
   return leader >= 0 && isr.length >= minIsr && replicas.every(isWell);
 }
 
-function brokenPromise({ metadata, records, replicas }: State, { loss }: Bounds): string | undefined {
+function brokenPromise(
+  { left, metadata, records, replicas }: State,
+  { loss, losses = 0 }: Bounds,
+): string | undefined {
   if (metadata.leaderEpoch > MAX_LEADER_EPOCH) return 'the elections never end';
   // Only the followers' objections guard against such a loss.
   if (loss === 'unseen') return undefined;
   const acknowledged = records.filter(({ isAcknowledged }) => isAcknowledged);
   for (const { epoch, hasRival, offset } of acknowledged) {
     const has = ({ log }: Replica) => log[offset] === epoch;
+    const lacking = [...metadata.isr, ...metadata.elr].map(id => replicas[id]!).filter(each => !has(each));
     // One of the page's limits: after a loss, a comparison prefers the rival unless a high watermark shows the commit.
-    if (hasRival && loss !== undefined && !replicas.some(each => has(each) && each.highWatermark > offset))
-      continue;
-    if (replicas.some(has) && ![...metadata.isr, ...metadata.elr].every(id => has(replicas[id]!)))
+    const hasRivalWon =
+      hasRival === true &&
+      left.losses < losses &&
+      lacking.every(({ log }) => (log.at(-1) ?? -1) > epoch) &&
+      !replicas.some(each => has(each) && each.highWatermark > offset);
+    if (replicas.some(has) && lacking.length > 0 && !hasRivalWon)
       return 'a replica may lead without an acknowledged record that another replica has';
     const isReused = acknowledged.some(other => other.offset === offset && other.epoch !== epoch);
     if (isReused && loss === undefined) return 'an offset is acknowledged for two records';
