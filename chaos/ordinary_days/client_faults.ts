@@ -3,7 +3,7 @@
  * Each entry is as narrow as its evidence. A seed in the evidence shows the outcome with `--engine kafka`.
  */
 import type { ClientName } from '../../conformance/applications/clients.ts';
-import { type Outcome, type OutcomeKind, wasTakenForRetry } from './outcome.ts';
+import { hasNoPlace, type Outcome, type OutcomeKind, wasTakenForRetry } from './outcome.ts';
 import { type Event, OUTAGES } from './plan.ts';
 
 interface ClientFault {
@@ -72,10 +72,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     name: 'kafkajs does not retry at a broker that has answered',
     clients: ['kafkajs'],
     kinds: ['lost'],
-    when: outcome =>
-      mayChangeLeaders(outcome) &&
-      hasRetriedByRight(outcome) &&
-      outcome.detail.includes('acknowledged without a place'),
+    when: outcome => mayChangeLeaders(outcome) && hasRetriedByRight(outcome) && hasNoPlace(outcome.detail),
     evidence:
       'producer/sendMessages.js skips each broker that has taken another part of the call, even if it now leads the refused partition. The result then lacks that partition. Traced in the log of seed 133, and not seen on Kafka',
   },
@@ -126,8 +123,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     clients: ['platformatic', 'franz-go', 'sarama', 'kafka-go'],
     kinds: ['consumer error'],
     when: outcome =>
-      isAt(outcome, BROKER_DOWN) &&
-      /connection|EOF|broken pipe|i\/o timeout|program ended with [01]/i.test(outcome.detail),
+      isAt(outcome, BROKER_DOWN) && /connection|EOF|broken pipe|i\/o timeout/i.test(outcome.detail),
     evidence: 'Seed 4',
   },
   {
@@ -146,7 +142,9 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     clients: ['kafka-python'],
     kinds: ['producer stands still'],
     when: outcome =>
-      isAt(outcome, OUTAGES) && isIdempotent(outcome) && outcome.service.habits.includes('short-delivery'),
+      isAt(outcome, OUTAGES) &&
+      isIdempotent(outcome) &&
+      outcome.detail.includes('KafkaTimeoutError: Expiring'),
     evidence:
       'sender.py then drops the producer id, and init_producer_id asks for an id only in the state UNINITIALIZED. Seed 26',
   },
@@ -157,7 +155,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     when: outcome =>
       outcome.service.habits.includes('manual-commits') &&
       mayChangeLeaders(outcome) &&
-      /generation id is not valid|program ended with 1/.test(outcome.detail),
+      outcome.detail.includes('generation id is not valid'),
     evidence:
       'A refused fetch makes it join again, while handlers still commit with the old generation. On Kafka, eight moves of replicas ended seven busy consumers',
   },
@@ -173,14 +171,14 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     name: 'kafka-go passes retriable errors on',
     clients: ['kafka-go'],
     kinds: ['consumer error'],
-    when: outcome => mayChangeLeaders(outcome) && /^\[(5|6|14|15|16)\]/.test(outcome.detail),
+    when: outcome => mayChangeLeaders(outcome) && /(^|error: )\[(5|6|14|15|16)\]/.test(outcome.detail),
     evidence: 'These are the errors about leaders and coordinators. Seeds 8 and 9',
   },
   {
     name: '@platformatic/kafka repeats a fetch at the former leader',
     clients: ['platformatic'],
     kinds: ['consumer error'],
-    when: outcome => mayChangeLeaders(outcome) && /^fetch failed|program ended with 1/.test(outcome.detail),
+    when: outcome => mayChangeLeaders(outcome) && /(^|error: )fetch failed/.test(outcome.detail),
     evidence:
       'Its stream ends if that broker is gone, or if the partitions of a fetch get different leaders. Seed 9',
   },

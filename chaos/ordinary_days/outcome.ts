@@ -65,3 +65,6 @@ export function wasTakenForRetry(trace: string): boolean {
   const [, lost, stored] = /(\d+)\.\d+, acknowledged at \S+ which has (\d+)\./.exec(trace) ?? [];
   return Number(stored) < Number(lost);
 }
+
+/** Whether the trace of a lost record says that the client reported success without an answer for its topic. */
+export const hasNoPlace = (trace: string): boolean => trace.endsWith('acknowledged without a place');

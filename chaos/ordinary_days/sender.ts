@@ -2,7 +2,7 @@ import { Program } from '../../conformance/applications/program.ts';
 import type { Command } from '../../harness/children.ts';
 import { compareSends } from '../../src/checker/stored_sends.ts';
 import { placeOf } from '../../src/testing/chaos/compare.ts';
-import { type Finding, findingsOf, wasTakenForRetry } from './outcome.ts';
+import { type Finding, findingsOf, hasNoPlace, wasTakenForRetry } from './outcome.ts';
 import type { StoredRecord } from './stage.ts';
 
 const KEYS = 24;
@@ -97,17 +97,20 @@ export class Sender {
       for (const value of fresh) this.#reported.add(`${kind} ${value}`);
       return findingsOf(kind, fresh, value => this.#trace(value, stored));
     };
+    const lostIf = (isCause: (trace: string) => boolean) =>
+      lost.filter(value => isCause(this.#trace(value, stored)));
+    const lastFailure = this.#errors.findLast(({ kind }) => kind === 'send failed')?.detail;
+    const describePending = (value: string) =>
+      lastFailure === undefined ? value : `${value}, after the failure: ${lastFailure}`;
     return [
       // A finding describes only its first record, so losses with different causes are findings of their own.
-      ...report(
-        'lost',
-        lost.filter(value => !wasTakenForRetry(this.#trace(value, stored))),
-      ),
+      ...report('lost', lostIf(wasTakenForRetry)),
+      ...report('lost', lostIf(hasNoPlace)),
       ...report('lost', lost),
       ...report('stored twice', duplicated),
       ...report('stored out of order', reordered),
       ...report('wrong record', unsent),
-      ...findingsOf('producer stands still', [...this.pending], String),
+      ...findingsOf('producer stands still', [...this.pending], describePending),
       ...this.#errors.splice(0),
     ];
   }

@@ -45,9 +45,11 @@ export class Program {
     const child = start(this.#command, ['pipe', 'pipe', log]);
     this.#child = child;
     child.stdin!.on('error', () => {});
+    let cause = '';
     createInterface({ input: child.stdout! }).on('line', line => {
       const [, event = '', text = ''] = /^(\S*) ?(.*)/.exec(line)!;
       writeSync(log, `${new Date().toISOString()} ${line}\n`);
+      if (event === 'error') cause = ` after the error: ${text}`;
       this.#heard(event, text);
     });
     child.once('close', (code, signal) => {
@@ -55,7 +57,7 @@ export class Program {
       if (this.#child !== child) return;
       this.#child = undefined;
       this.#restart = setTimeout(() => this.start(), RESTART_MS);
-      this.#heard('exited', `the program ended with ${signal ?? code}`);
+      this.#heard('exited', `the program ended with ${signal ?? code}${cause}`);
     });
   }
 

@@ -83,6 +83,31 @@ test('a record that @platformatic/kafka loses is excused only if it was taken fo
     assert.equal(explain({ ...lost, detail: lost.detail.replace('600.0', stored) }), undefined, stored);
 });
 
+test('a crash is excused only by the error that caused it', () => {
+  const crash = outcome({
+    kind: 'consumer error',
+    service: { ...KAFKAJS, habits: ['manual-commits'] },
+    occasion: 'restart',
+    detail: 'the program ended with 1',
+  });
+  assert.equal(explain(crash), undefined);
+  assert.equal(explain({ ...crash, service: { ...KAFKAJS, client: 'platformatic' } }), undefined);
+  assert.ok(explain({ ...crash, detail: `${crash.detail} after the error: generation id is not valid` }));
+});
+
+test("kafka-python's producer may stand still only after a batch has expired", () => {
+  const still = outcome({
+    kind: 'producer stands still',
+    service: { ...KAFKAJS, client: 'kafka-python', habits: ['idempotent', 'short-delivery'] },
+    occasion: 'outage',
+    detail: '2, first 41.0',
+  });
+  assert.equal(explain(still), undefined);
+  assert.ok(
+    explain({ ...still, detail: `${still.detail}, after the failure: KafkaTimeoutError: Expiring 1` }),
+  );
+});
+
 test('a seed always draws the same day, and a hundred seeds draw every event, client and past', () => {
   assert.deepEqual(drawDay(7), drawDay(7));
   const days = Array.from({ length: 100 }, (_, seed) => drawDay(seed + 1));
