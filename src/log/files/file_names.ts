@@ -56,6 +56,10 @@ export function segmentFileName(
   return `${offset.toString().padStart(OFFSET_DIGITS, '0')}${suffix}${state}`;
 }
 
+/** The path of the file with a segment's records. */
+export const logFilePath = (directory: string, baseOffset: bigint): string =>
+  `${directory}/${segmentFileName(asOffset(baseOffset), FileSuffix.log)}`;
+
 /** Undefined for all other files: they are left alone. */
 export function parseSegmentFileName(name: string): SegmentFileName | undefined {
   const match = NAME_PATTERN.exec(name);

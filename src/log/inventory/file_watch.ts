@@ -4,7 +4,7 @@ import type { Disk } from '../../model/ports.ts';
 import { SharedTask } from '../../model/tasks/shared_task.ts';
 import { type ReplayedLog, replayFrom } from '../damage/replay.ts';
 import { META_PROPERTIES_FILE } from '../directories/meta_properties.ts';
-import { FileSuffix, PARTITION_METADATA_FILE, segmentFileName } from '../files/file_names.ts';
+import { logFilePath, PARTITION_METADATA_FILE } from '../files/file_names.ts';
 import { isMissingFile } from '../files/open_files.ts';
 import { writePartitionMetadata } from '../files/partition_metadata.ts';
 import type { DamagedIndex } from '../indexes/damaged_index.ts';
@@ -193,7 +193,7 @@ export class FileWatch implements WatchedFiles {
     const { directory, environment, segments } = this.#core;
     for (const base of segmentSizes(environment, environment.disk.list(directory)).keys())
       if (segments.floor(base)?.baseOffset !== base)
-        setAsideForeign(environment, `${directory}/${segmentFileName(base, FileSuffix.log)}`);
+        setAsideForeign(environment, logFilePath(directory, base));
   }
 }
 

@@ -9,7 +9,7 @@ import type { Disk } from '../../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../../records/record_batch.ts';
 import { readSyncedMark } from '../damage/synced_mark.ts';
 import { openIfThere } from '../files/durable_file.ts';
-import { FileSuffix, FOREIGN_SUFFIX, segmentFileName } from '../files/file_names.ts';
+import { FOREIGN_SUFFIX, logFilePath } from '../files/file_names.ts';
 import { batchSizeAt, checksumAt, isPlausibleHeaderAt } from '../segments/batch_headers.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
 import type { FolderFacts } from './assess_folder.ts';
@@ -103,7 +103,7 @@ async function isForeignFolder(
   if (segments.length === 0) return false;
   let hasForeign = false;
   for (const segment of segments.toReversed()) {
-    const path = `${directory}/${segmentFileName(asOffset(segment.baseOffset), FileSuffix.log)}`;
+    const path = logFilePath(directory, segment.baseOffset);
     const origin = await originOf(disk, path, segment);
     if (origin === 'own') return false;
     hasForeign ||= origin === 'foreign';

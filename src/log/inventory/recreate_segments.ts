@@ -11,7 +11,7 @@ import type { Disk } from '../../model/ports.ts';
 import type { Loss } from '../damage/damage_files.ts';
 import { lossPath, readDamagedSegments, writeDamagedSegments } from '../damage/damage_files.ts';
 import { readSyncedMark } from '../damage/synced_mark.ts';
-import { FileState, FileSuffix, parseSegmentFileName, segmentFileName } from '../files/file_names.ts';
+import { FileState, FileSuffix, logFilePath, parseSegmentFileName } from '../files/file_names.ts';
 import { LogFile } from '../files/open_files.ts';
 import { scanBatches } from '../segments/batch_scan.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
@@ -53,7 +53,7 @@ export async function recreateSegments(
   { listed, sizes: found, isClean, isCompacted }: FoundFolder,
 ): Promise<RecreatedSegments> {
   const { directory, disk } = environment;
-  const pathOf = (offset: bigint) => `${directory}/${segmentFileName(asOffset(offset), FileSuffix.log)}`;
+  const pathOf = (offset: bigint) => logFilePath(directory, offset);
   const { segments } = listed;
   if (found.size === 0) {
     if (segments.length > 0) environment.fileDamaged(directory, 'all its segments are missing');
@@ -137,7 +137,7 @@ export function removePlaceholder(
   const [first = start] = sizes.keys();
   const isLost = losses.some(({ offset, endOffset }) => offset <= start && start < endOffset);
   if (sizes.get(start) !== 0 || first >= start || !isLost) return false;
-  disk.remove(`${directory}/${segmentFileName(start, FileSuffix.log)}`);
+  disk.remove(logFilePath(directory, start));
   return true;
 }
 
@@ -165,8 +165,7 @@ function basesOutside(
   const isTiered = localStartOffset > startOffset;
   const isBefore = (base: Offset) => isTiered && base < localStartOffset && base < first.baseOffset;
   const lastBase = asOffset(last.baseOffset);
-  const writtenMs = (base: Offset) =>
-    disk.modifiedMs(`${directory}/${segmentFileName(base, FileSuffix.log)}`);
+  const writtenMs = (base: Offset) => disk.modifiedMs(logFilePath(directory, base));
   // Later records of this log, which somebody has put back, are in newer files or have lengthened the last segment.
   const isAfter = (base: Offset) =>
     (base > recoveryPoint || (base === recoveryPoint && sizes.get(base) !== 0)) &&

@@ -6,7 +6,7 @@ import { asOffset } from '../../model/ids.ts';
 import type { Disk, DiskFile } from '../../model/ports.ts';
 import { decodeChecked } from '../../records/checked_message.ts';
 import { batchAt } from '../../records/split_batches.ts';
-import { FileSuffix, segmentFileName } from '../files/file_names.ts';
+import { logFilePath } from '../files/file_names.ts';
 import { isMissingFile, LogFile, OpenFiles } from '../files/open_files.ts';
 import { scanBatches } from '../segments/batch_scan.ts';
 import {
@@ -137,7 +137,7 @@ export function readTicket(disk: Disk, folder: string): Ticket | 'damaged' | und
 }
 
 export const segmentPathOf = (folder: string, { baseOffset }: Ticket): string =>
-  `${folder}/${segmentFileName(asOffset(baseOffset), FileSuffix.log)}`;
+  logFilePath(folder, baseOffset);
 
 /** The bytes of adjacent frames, and their position in the segment. */
 export interface Run {

@@ -5,6 +5,7 @@ import {
   FileState,
   FileSuffix,
   LEADER_EPOCH_FILE,
+  logFilePath,
   PARTITION_METADATA_FILE,
   parseSegmentFileName,
   type SegmentFileName,
@@ -106,7 +107,7 @@ async function finishSwap(
     if (problem === undefined) continue;
     // The segment was synced before it got this name, so the disk is at fault. Unless the old segments are sure to be
     // there, it takes their place, and is repaired like any damaged one.
-    if (logs.length > 1 || !disk.exists(`${directory}/${segmentFileName(offset, FileSuffix.log)}`)) continue;
+    if (logs.length > 1 || !disk.exists(logFilePath(directory, offset))) continue;
     logger.error('removed a corrupt segment of a compaction', { path, problem });
     for (const { name } of swap) disk.remove(`${directory}/${name}`);
     return;

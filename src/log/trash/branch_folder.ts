@@ -5,7 +5,7 @@ import { asOffset, asPartitionIndex, maxOffset, minOffset } from '../../model/id
 import type { Disk } from '../../model/ports.ts';
 import type { LogDirectory } from '../directories/log_directory.ts';
 import { partitionName } from '../directories/partition_name.ts';
-import { FileSuffix, segmentFileName } from '../files/file_names.ts';
+import { logFilePath } from '../files/file_names.ts';
 import type { BranchKeeper } from '../log_truncation.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { Segment } from '../segments/segment.ts';
@@ -85,7 +85,7 @@ export class BranchFolder implements BranchKeeper {
   }
 
   #pathOf(baseOffset: Offset): string {
-    return `${this.#folder.path}/${segmentFileName(baseOffset, FileSuffix.log)}`;
+    return logFilePath(this.#folder.path, baseOffset);
   }
 
   /** Nothing repeats a truncation that has emptied the log, so the manifest is completed before the first segment leaves. */

@@ -5,8 +5,8 @@ import {
   FileState,
   FileSuffix,
   LEADER_EPOCH_FILE,
+  logFilePath,
   parseSegmentFileName,
-  segmentFileName,
 } from '../../log/files/file_names.ts';
 import { offsetsText, reframed } from '../../log/files/holes.ts';
 import { LogFile, OpenFiles } from '../../log/files/open_files.ts';
@@ -68,7 +68,7 @@ class Inspection {
     this.#directory = directory;
     this.#names = disk.list(directory);
     this.#segments = this.#offsetsOf(FileSuffix.log).map((baseOffset, index, bases) => ({
-      path: `${directory}/${segmentFileName(baseOffset, FileSuffix.log)}`,
+      path: logFilePath(directory, baseOffset),
       baseOffset,
       limitOffset: bases[index + 1] ?? offsetAfter(baseOffset, MAX_RELATIVE_OFFSET + 1),
     }));
