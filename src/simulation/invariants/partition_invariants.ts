@@ -238,8 +238,10 @@ export class PartitionInvariants {
    */
   #checkWhole(node: WorldNode, { name, log, config }: Partition): void {
     if (log!.failure !== undefined) return;
+    if (log!.recoveryReport.loss === undefined && log!.damage.losses.length === 0)
+      node.lostCaches.delete(name);
     const isCacheLost = () =>
-      node.cachedPartitions.has(name) &&
+      node.lostCaches.has(name) &&
       this.#options.coverage.exempts(config.writeCaching ? 'write caching' : 'forgotten write caching');
     if (log!.damage.foundCount > 0 || (log!.recoveryReport.loss !== undefined && !isCacheLost()))
       this.#options.fail(`${name} at ${node.name} takes a torn write for damage`);

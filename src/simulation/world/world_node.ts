@@ -66,6 +66,8 @@ export class WorldNode {
   lastQuorum: KraftNode | undefined;
   /** The names of the partitions that this node has seen with write caching. */
   readonly cachedPartitions = new Set<string>();
+  /** Those of them whose logs have not been opened whole since the power was last cut. */
+  readonly lostCaches = new Set<string>();
   /** Number of disks that this machine has had. */
   diskCount = 0;
   /** The partitions whose last in-sync replica an operator has given up with this machine's disk. */
@@ -186,6 +188,7 @@ export class WorldNode {
     process?.clock.stop();
     this.host.powerOff();
     this.disk.crash({ random: this.#options.random });
+    for (const name of this.cachedPartitions) this.lostCaches.add(name);
   }
 
   /** Shuts the process down, like SIGTERM. */
