@@ -237,6 +237,23 @@ class Cluster {
       );
     if (this.#bounds.hasAbsences === true) this.#nowMs = WAIT_FOR_ABSENT_MS;
     this.#apply(survey.round(context));
+    this.#giveUpDisplacedRecords();
+  }
+
+  /** One of the page's limits: a former leader's uncommitted record replaces a lost record that only absent replicas still have. */
+  #giveUpDisplacedRecords(): void {
+    const { metadata, records, replicas } = this.#state;
+    for (const record of records) {
+      const { epoch, offset } = record;
+      const holders = replicas.filter(({ log }) => log[offset] === epoch);
+      if (
+        (replicas[metadata.leader]?.log[offset] ?? epoch) < epoch &&
+        replicas.some(({ lostEnd }) => lostEnd > offset) &&
+        holders.length > 0 &&
+        !holders.some(({ isUp }) => isUp)
+      )
+        record.isAcknowledged = false;
+    }
   }
 
   settle(): void {
