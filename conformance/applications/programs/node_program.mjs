@@ -18,6 +18,8 @@ export const say = (...words) => console.log(words.join(' ').replaceAll('\n', ' 
 export const processed = ({ topic, partition, offset, value }) =>
   say('processed', value?.length > 0 ? value : '-', topic, partition, offset);
 
+process.on('uncaughtExceptionMonitor', error => say('error', describe(error)));
+
 function parseRecord(text) {
   const [topic, partition, key, value] = text.split(' ').map(word => (word === '-' ? undefined : word));
   return { topic, partition: partition && Number(partition), key, value };
