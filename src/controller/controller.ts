@@ -68,6 +68,7 @@ import type { TrashResponse } from '../messages/trash/trash_calls.ts';
 import type { ListenerEndpoint } from '../metadata/image/broker_registration.ts';
 import type { MetadataDelta } from '../metadata/image/metadata_delta.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import type { TopicsImage } from '../metadata/image/topics_image.ts';
 import type { MetadataPublisher, MetadataSubscriber } from '../metadata/metadata_publisher.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
@@ -96,6 +97,7 @@ import { registerController, unregisterController } from './nodes/controller_reg
 import { whyTooOld } from './nodes/older_brokers.ts';
 import { alterPartition } from './partitions/alter_partition.ts';
 import { ELECTION_TYPES, ELECTIONS, electLeaders, namedElections } from './partitions/leader_elections.ts';
+import { raiseLeaderEpochs } from './partitions/raise_leader_epochs.ts';
 import { alterReassignments, listReassignments, REASSIGNMENTS } from './partitions/reassignments.ts';
 import { assignReplicasToDirs } from './partitions/replica_directories.ts';
 import { allocateProducerIds } from './producer_ids.ts';
@@ -373,6 +375,11 @@ export class Controller implements MetadataSubscriber {
     }
     const named = namedElections(request, this.#options.publisher.image);
     return await this.#decideInSteps(named, ELECTIONS, electLeaders);
+  }
+
+  /** For a test cluster that has gone back to a snapshot. */
+  raiseLeaderEpochs(seen: readonly TopicsImage[]): Promise<Failure | undefined> {
+    return this.#decide(context => raiseLeaderEpochs(context, seen));
   }
 
   alterPartitionReassignments(

@@ -397,10 +397,12 @@ export class TestCluster implements api.Cluster {
     for (const node of nodes) node.kill();
     for (const [id, disk] of kept.disks) disks.set(id, disk.copy());
     reader.reset();
+    const seen = nodes.flatMap(node => node.lastTopics ?? []);
     // A producer that is still connected has gone on since the snapshot, so its next batch would leave a gap.
     const started = Promise.all(nodes.map(node => node.start().then(() => node.forgetProducers())));
     // A member of the snapshot must not commit its old position before its session ends.
     await traffic.holdCommits(started.then(() => this.#expireReaders(kept.consumers.groups, changed)));
+    for (const node of nodes) await node.raiseLeaderEpochs(seen);
   }
 
   /** Ends the sessions in the groups that read one of the topics, and those that had been ended before. */

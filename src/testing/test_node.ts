@@ -3,6 +3,7 @@ import type { Broker } from '../broker/broker.ts';
 import type { ApiHandler } from '../handlers/api_handler.ts';
 import { NodeRandom } from '../io/node_random.ts';
 import { providerHost } from '../io/provider_host.ts';
+import type { TopicsImage } from '../metadata/image/topics_image.ts';
 import type { Failure } from '../model/failure.ts';
 import { Loggers } from '../model/loggers.ts';
 import type { Disk, Logger } from '../model/ports.ts';
@@ -69,6 +70,8 @@ export class TestNode {
   #process: NodeProcess | undefined;
   /** The port for clients, which a restart keeps. */
   #port: number;
+  /** The topics that the node knew when it last ended. */
+  lastTopics: TopicsImage | undefined;
 
   constructor(options: TestNodeOptions) {
     this.id = options.id;
@@ -124,6 +127,14 @@ export class TestNode {
     if (!isServing(process)) return;
     for (const { log } of process.node.current.broker.parts.replicas.partitions())
       log?.producerGate.forgetIdle();
+  }
+
+  /** Does nothing unless this node is the active controller. */
+  async raiseLeaderEpochs(seen: readonly TopicsImage[]): Promise<void> {
+    const process = this.#process;
+    if (!isServing(process)) return;
+    const { controller } = process.node.current.broker.parts;
+    await Promise.race([controller?.raiseLeaderEpochs(seen), killed(process)]);
   }
 
   /** Ends the session of a group member. @returns false if this node does not coordinate it, or is killed meanwhile */
@@ -193,7 +204,7 @@ export class TestNode {
   /** Kills the node, as SIGKILL does. */
   kill(): void {
     const process = this.#process;
-    if (process?.isStarted) this.#options.beforeEnd(this);
+    if (process?.isStarted) this.#beforeEnd();
     this.#process = undefined;
     process?.clock.stop();
     process?.mount.kill();
@@ -205,10 +216,15 @@ export class TestNode {
   async stop(): Promise<void> {
     const process = this.#process;
     if (process === undefined) return;
-    if (process.isStarted) this.#options.beforeEnd(this);
+    if (process.isStarted) this.#beforeEnd();
     process.clock.resume();
     await Promise.race([process.node.stop(), killed(process)]);
     if (this.#process === process) this.kill();
+  }
+
+  #beforeEnd(): void {
+    this.#options.beforeEnd(this);
+    this.lastTopics = this.broker?.image.topics ?? this.lastTopics;
   }
 
   pause(): void {

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { endConsumer } from '../../conformance/kafkajs/client.ts';
+import { ClusterClient } from '../../src/client/cluster_client.ts';
 import { startCluster } from '../../src/testing/index.ts';
+import { realPorts } from '../support/real_broker.ts';
 import { withSender } from './support/kafkajs.ts';
 import { settings, startReading } from './support/reading.ts';
 
@@ -43,4 +45,32 @@ test('an idempotent producer that has written before the snapshot goes on after 
     }
   };
   await withSender(cluster, write, { idempotent: true });
+});
+
+test('a client that has seen several elections finds the leader after a restore', async t => {
+  t.mock.method(process, 'emitWarning', () => {});
+  const cluster = await startCluster({ brokers: 3, topics: { t: 1 } });
+  const [host, port] = cluster.bootstrap[0]!.split(':');
+  const bootstrapServers = [{ host: host!, port: Number(port) }];
+  const client = new ClusterClient({ ports: realPorts, bootstrapServers, clientId: 'shop' });
+  t.after(() => {
+    client.close();
+    return cluster.stop();
+  });
+  const untilLeaderIsKnown = () =>
+    cluster.until(async () => {
+      await client.refreshAllTopics();
+      return client.metadata.topic('t')?.partitions[0]?.leader === cluster.leader('t')!.id;
+    });
+  const clean = cluster.snapshot();
+  for (const isDown of [false, true]) {
+    for (const id of [1, 2, 3, 1, 2, 3, 1, 2, 3]) await cluster.moveLeader('t', 0, id);
+    await untilLeaderIsKnown();
+    if (isDown) for (const id of [1, 2, 3]) await cluster.broker(id).kill();
+    await cluster.restore(clean);
+    await cluster.produce('t', ['next']);
+    await cluster.moveLeader('t', 0, 2);
+    await untilLeaderIsKnown();
+    assert.equal((await cluster.records('t')).length, 1);
+  }
 });
