@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Metadata } from '../../src/messages/03_metadata.ts';
 import { CreateTopics } from '../../src/messages/19_create_topics.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
@@ -99,4 +100,20 @@ test('new topics get all their replicas while a broker shuts down and is away', 
   await world.time.run(stopping);
   await create('after', 3);
   await create('by-default', -1);
+});
+
+test('the last broker lists itself until it has shut down', async () => {
+  const world = new ClusterWorld({ combined: 1 });
+  await world.start();
+  await world.createTopic(1, 't', { replicas: 1 });
+  const lists = new Set<string>();
+  const askUntilClosed = async () => {
+    for (;;) {
+      const answer = await world.tryToAsk(1, Metadata, { topics: null });
+      if (failed(answer)) return;
+      lists.add(answer.brokers.map(({ nodeId }) => nodeId).join());
+    }
+  };
+  await world.time.run(Promise.all([askUntilClosed(), world.machine(1).stop()]));
+  assert.deepEqual([...lists], ['1']);
 });

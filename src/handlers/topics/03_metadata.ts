@@ -86,11 +86,14 @@ export async function handleMetadata(
   };
 }
 
-/** The brokers that are alive, and those that were alive a moment ago. */
+/**
+ * The brokers that are alive, and those that were alive a moment ago. Without any, as when the last broker shuts down,
+ * it lists itself: after an empty list librdkafka never connects again.
+ */
 function shownBrokers(
   image: MetadataImage,
   listenerName: string,
-  { peerLiveness }: Services<'peerLiveness'>,
+  { nodeId, peerLiveness }: Services<'nodeId' | 'peerLiveness'>,
 ): Response['brokers'] {
   const nodes = aliveBrokerNodes(image, listenerName);
   for (const { id, fenced } of image.cluster.brokers.values()) {
@@ -98,7 +101,8 @@ function shownBrokers(
       fenced && peerLiveness.wasRecentlyAlive(id) ? brokerNode(image, id, listenerName) : undefined;
     if (node !== undefined) nodes.push(node);
   }
-  return nodes.map(({ id, ...node }) => ({ nodeId: id, ...node }));
+  const own = nodes.length === 0 ? brokerNode(image, nodeId, listenerName) : undefined;
+  return (own === undefined ? nodes : [own]).map(({ id, ...node }) => ({ nodeId: id, ...node }));
 }
 
 /** Version 0 asks for all topics with an empty list, later versions with null. */
