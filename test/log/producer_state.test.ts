@@ -262,3 +262,22 @@ test('open transactions are loaded from a snapshot in the order of their offsets
   assert.equal(copy.firstUnstableOffset, 10n);
   assert.equal(copy.count, 3);
 });
+
+test('after a snapshot, each of the last five batches is still recognized as a duplicate', () => {
+  const state = fresh();
+  const sequences = [0, 1, 2, 3, 4, 5];
+  const end = play(
+    state,
+    sequences.map(sequence => ({ sequence, transactional: true })),
+  );
+  const entries = decodeProducerSnapshot(encodeProducerSnapshot(state.producers));
+  assert.ok(typeof entries !== 'string');
+  assert.equal(entries.length, 1);
+  const loaded = fresh();
+  loaded.load(entries);
+  assert.equal(loaded.firstUnstableOffset, 100n);
+  const repeats = sequences
+    .slice(1)
+    .map(sequence => ({ sequence, expect: `duplicate of ${100 + sequence}` }));
+  play(loaded, [...repeats, { sequence: 6, transactional: true }], end);
+});

@@ -1,6 +1,6 @@
 import type { Offset, ProducerEpoch, ProducerId } from '../../model/ids.ts';
 
-const NO_SEQUENCE = -1;
+export const NO_SEQUENCE = -1;
 
 /** A batch that a producer has written before. */
 export interface RememberedBatch {
