@@ -22,6 +22,10 @@ export class MetadataCluster implements ReplicaCluster {
     this.#options = options;
   }
 
+  get brokerCount(): number {
+    return this.#options.cluster().brokers.size;
+  }
+
   #broker(id: NodeId) {
     return this.#options.cluster().brokers.get(id);
   }

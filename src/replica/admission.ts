@@ -9,6 +9,7 @@ import { mayUseReserve } from '../model/topic_name.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { REFUSAL_REASONS, Refusal, type RefusalReason } from './refusal.ts';
 import { RefusedBatches } from './refused_batches.ts';
+import type { ReplicaCluster } from './replica_cluster.ts';
 
 /*
  * A leader's append is admitted here, before anything changes. The log then validates the batch itself, and asks its
@@ -19,9 +20,9 @@ import { RefusedBatches } from './refused_batches.ts';
  * librdkafka would report both as delivered. So the broker tracks each batch that it refuses for a temporary reason, in any
  * role, and refuses the batches that were in flight behind it (refused_batches.ts).
  *
- * The earlier batch may have been refused by another broker, or under the id of a deleted topic. That matters only for the
- * clients that may overtake. Where it is plausible, their batch whose predecessor the log lacks is refused once: then either
- * the earlier batch comes, or this batch comes again and has none before it.
+ * Another broker may have refused the earlier batch. That matters only for the clients that may overtake. Where it is
+ * plausible, their batch whose predecessor the log lacks is refused once: then either the earlier batch comes, or this batch
+ * comes again and has none before it.
  */
 
 /**
@@ -150,11 +151,17 @@ export function writeKindOf(topic: string, origin: Origin): WriteKind | undefine
 /** Admits the batches of all partitions of a broker, and counts and tracks those that it refuses. */
 export class Admission {
   readonly #clock: Clock;
+  readonly #cluster: Pick<ReplicaCluster, 'brokerCount'>;
   readonly #refused: RefusedBatches;
   readonly #counts = new Map<RefusalReason, number>(REFUSAL_REASONS.map(reason => [reason, 0]));
 
-  constructor(clock: Clock, producerIdExpirationMs: () => number) {
+  constructor(
+    clock: Clock,
+    cluster: Pick<ReplicaCluster, 'brokerCount'>,
+    producerIdExpirationMs: () => number,
+  ) {
     this.#clock = clock;
+    this.#cluster = cluster;
     this.#refused = new RefusedBatches(clock, producerIdExpirationMs);
   }
 
@@ -186,7 +193,7 @@ export class Admission {
       write.mayOvertake === true &&
       !this.#refused.has(name, batch) &&
       (this.#clock.monotonicMs() - Math.max(tookOverMs, this.#refused.forgottenMs) < STALE_CLIENT_MS ||
-        (fit === 'unknown' && log.producerGate.knowsAllProducers));
+        (fit === 'unknown' && log.producerGate.knowsAllProducers && this.#cluster.brokerCount > 1));
     return { batch, fit, isBehindRefused: this.#refused.isBehind(name, batch), isSuspect };
   }
 

@@ -4,6 +4,8 @@ import type { PartitionState } from './partition_state.ts';
 
 /** The metadata of brokers, as far as replication needs it. */
 export interface ReplicaCluster {
+  /** The number of registered brokers. */
+  readonly brokerCount: number;
   /** The epoch of the broker's registration; undefined when it has none. */
   brokerEpoch(id: NodeId): BrokerEpoch | undefined;
   /** Whether the broker may be in sync: it is neither fenced nor shutting down. */

@@ -95,7 +95,7 @@ export class ReplicaManager {
   constructor(options: ReplicaManagerOptions) {
     const { nodeId, clock, cluster, settings } = options;
     this.#options = options;
-    this.admission = new Admission(clock, () => settings().producerIdExpirationMs);
+    this.admission = new Admission(clock, cluster, () => settings().producerIdExpirationMs);
     this.leaderThrottle = new ReplicationThrottle({ clock, settings, side: 'leader' });
     this.#isrChangeSender = new IsrChangeSender(options);
     this.disputes = new Disputes({ ...options, changed: () => options.disputed?.() });

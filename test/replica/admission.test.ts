@@ -274,6 +274,8 @@ test('for a client that overtakes: a log that has forgotten no producer asks onc
   const world = await Leader.start();
   world.mayOvertake = true;
   assert.deepEqual(world.send(5, 6, 5, 6), [MISSING, BEHIND, 'ok', 'ok']);
+  world.cluster.brokerCount = 1;
+  assert.equal(world.answer(producerBatch(from(8n, 5))), 'ok', 'no other broker can have refused them');
 });
 
 test('for a client that overtakes: a forgotten producer continues at once, except at a new leader', async () => {

@@ -47,6 +47,7 @@ export class FakeCluster implements ReplicaCluster {
   readonly fenced = new Set<number>();
   readonly racks = new Map<number, string>();
   full: NodeId[] = [];
+  brokerCount = 3;
 
   brokerEpoch(id: NodeId): BrokerEpoch {
     return asBrokerEpoch(this.epochs.get(id) ?? 7n);
@@ -93,7 +94,7 @@ export class PartitionWorld extends LogWorld {
 
   readonly cluster = new FakeCluster();
   producerIdExpirationMs = 86_400_000;
-  readonly admission = new Admission(this.clock, () => this.producerIdExpirationMs);
+  readonly admission = new Admission(this.clock, this.cluster, () => this.producerIdExpirationMs);
   maxLagMs = 30_000;
   isControllerSilent = false;
   /** The changes of the in-sync replicas that the partition requested. */
