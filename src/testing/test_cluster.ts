@@ -1,5 +1,7 @@
+import { partitionsBehind } from '../controller/partitions/raise_leader_epochs.ts';
 import { keepingAlive, realSleep, realTimers } from '../io/real_timers.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import type { TopicsImage } from '../metadata/image/topics_image.ts';
 import { asNodeId, asPartitionIndex } from '../model/ids.ts';
 import { SCHEMAS_TOPIC } from '../model/topic_name.ts';
 import type { SimulatedDisk } from '../simulation/simulated_disk.ts';
@@ -22,6 +24,7 @@ import { hostOf } from './node_settings.ts';
 import type { TestBroker } from './test_broker.ts';
 import type { TestNode } from './test_node.ts';
 
+const FOLLOWERS_RETURN_MS = 3_000;
 const UNTIL_TIMEOUT_MS = 30_000;
 const UNTIL_INTERVAL_MS = 10;
 /** Timeout for what the cluster does by itself, which normally takes much less. */
@@ -402,7 +405,18 @@ export class TestCluster implements api.Cluster {
     const started = Promise.all(nodes.map(node => node.start().then(() => node.forgetProducers())));
     // A member of the snapshot must not commit its old position before its session ends.
     await traffic.holdCommits(started.then(() => this.#expireReaders(kept.consumers.groups, changed)));
-    for (const node of nodes) await node.raiseLeaderEpochs(seen);
+    await this.#raiseLeaderEpochs(seen);
+  }
+
+  /** Waits for the followers first: a new epoch would delay their return, and the test's first write would be refused. */
+  async #raiseLeaderEpochs(seen: readonly TopicsImage[]): Promise<void> {
+    const areInSync = () =>
+      partitionsBehind(this.#image!.topics, seen).every(
+        ({ partition: { isr, replicas } }) => isr.length === replicas.length,
+      );
+    // A snapshot may have a replica that can't return.
+    await this.until(areInSync, { timeout: FOLLOWERS_RETURN_MS }).catch(() => {});
+    for (const node of this.#parts.nodes) await node.raiseLeaderEpochs(seen);
   }
 
   /** Ends the sessions in the groups that read one of the topics, and those that had been ended before. */
