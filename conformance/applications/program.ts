@@ -50,6 +50,7 @@ export class Program {
       const [, event = '', text = ''] = /^(\S*) ?(.*)/.exec(line)!;
       writeSync(log, `${new Date().toISOString()} ${line}\n`);
       if (event === 'error') cause = ` after the error: ${text}`;
+      if (event === 'processed' || event === 'acknowledged') cause = '';
       this.#heard(event, text);
     });
     child.once('close', (code, signal) => {
