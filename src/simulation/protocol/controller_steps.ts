@@ -243,12 +243,15 @@ class Cluster {
   /** One of the page's limits: a former leader's uncommitted record replaces a lost record that only absent replicas still have. */
   #giveUpDisplacedRecords(): void {
     const { metadata, records, replicas } = this.#state;
+    const elected = replicas[metadata.leader]?.log ?? [];
+    const lostEnd = Math.max(...replicas.map(each => each.lostEnd));
+    if (elected.length < lostEnd || metadata.lostEnd > 0) return;
     for (const record of records) {
       const { epoch, offset } = record;
       const holders = replicas.filter(({ log }) => log[offset] === epoch);
       if (
-        (replicas[metadata.leader]?.log[offset] ?? epoch) < epoch &&
-        replicas.some(({ lostEnd }) => lostEnd > offset) &&
+        offset < lostEnd &&
+        elected[offset]! < epoch &&
         holders.length > 0 &&
         !holders.some(({ isUp }) => isUp)
       )
