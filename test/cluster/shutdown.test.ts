@@ -109,7 +109,11 @@ test('the last broker lists itself until it has shut down', async () => {
   const lists = new Set<string>();
   const askUntilClosed = async () => {
     for (;;) {
-      const answer = await world.tryToAsk(1, Metadata, { topics: null });
+      const answer = await world.tryToAsk(1, Metadata, {
+        topics: null,
+        includeClusterAuthorizedOperations: false,
+        includeTopicAuthorizedOperations: false,
+      });
       if (failed(answer)) return;
       lists.add(answer.brokers.map(({ nodeId }) => nodeId).join());
     }
