@@ -34,7 +34,7 @@ class Follower {
     changed: () => {},
     shrank: () => {},
   });
-  readonly node = { id: 1, name: 'node-1', disk: this.world.device } as WorldNode;
+  readonly node = { id: 1, name: 'node-1', disk: this.world.device, lostCaches: new Set() } as WorldNode;
   log!: PartitionLog;
   #process!: BrokerProcess;
 
