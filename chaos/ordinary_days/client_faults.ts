@@ -127,15 +127,15 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     evidence: 'Seed 4',
   },
   {
-    name: 'kafka-python reports a refused connection while no broker runs',
+    name: 'kafka-python reports a refused connection during an outage',
     clients: ['kafka-python'],
     kinds: ['consumer error'],
     when: outcome =>
       outcome.detail.includes('ECONNREFUSED') &&
       isAt(outcome, BROKER_DOWN) &&
-      (outcome.brokers === 1 || outcome.isTotalOutage === true),
+      (outcome.brokers === 1 || isAt(outcome, ['outage'])),
     evidence:
-      'After a failed look-up of the coordinator, ensure_coordinator_ready_async refreshes the metadata, and does not catch its failure. On Kafka, 13 of 16 consumers raised it when all brokers were killed',
+      'After a failed look-up of the coordinator, ensure_coordinator_ready_async refreshes the metadata, and does not catch its failure. On Kafka, 13 of 16 consumers raised it when all brokers were killed. If one runs and has a fetch in flight, the client may still ask a dead broker: seed 204',
   },
   {
     name: 'kafka-python stops sending when a retried batch expires',

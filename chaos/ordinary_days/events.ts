@@ -32,7 +32,7 @@ const brokerOf = ({ stage: { nodes } }: Scene, choice: number) =>
   nodes.brokers[choice % nodes.brokers.length]!;
 
 /** The broker that runs during an outage, if any does. */
-export const survivorOf = ({ stage: { nodes } }: Scene, choice: number) =>
+const survivorOf = ({ stage: { nodes } }: Scene, choice: number) =>
   nodes.brokers.length === 1 ? undefined : nodes.brokers[choice];
 
 export const untilWhole = (scene: Scene): Promise<void> => scene.stage.untilInSync(withOffsets(scene));

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientName } from '../../conformance/applications/clients.ts';
 import type { Command } from '../../harness/children.ts';
 import { TaskSlots } from '../../src/model/tasks/task_slots.ts';
-import { createTopics, EVENTS, QUIET_WEEK_SETTINGS, type Scene, survivorOf, untilWhole } from './events.ts';
+import { createTopics, EVENTS, QUIET_WEEK_SETTINGS, type Scene, untilWhole } from './events.ts';
 import { type Finding, type Outcome, titleOf } from './outcome.ts';
 import { type Contents, PASTS, settingsFor } from './pasts.ts';
 import { type Day, type Event, OUTAGES, type Past, type Step } from './plan.ts';
@@ -55,7 +55,6 @@ class LiveDay {
   #scene: Scene;
   readonly #events: Event[] = [];
   readonly #outcomes: Outcome[] = [];
-  #isTotalOutage = false;
 
   constructor(scene: Scene) {
     this.#scene = scene;
@@ -90,7 +89,6 @@ class LiveDay {
         occasion,
         events: [...this.#events],
         brokers: this.#scene.stage.nodes.brokers.length,
-        isTotalOutage: this.#isTotalOutage,
         retries: [...service.sender.retries],
       };
       this.#log(`${titleOf(outcome)}: ${outcome.detail}`);
@@ -101,7 +99,6 @@ class LiveDay {
   async #take({ event, isBusy, choice }: Step): Promise<void> {
     const { services } = this.#scene;
     this.#events.push(event);
-    this.#isTotalOutage = event === 'outage' && survivorOf(this.#scene, choice) === undefined;
     for (const service of services) {
       service.sender.calmFromMs = Number.POSITIVE_INFINITY;
       service.sender.retries.clear();

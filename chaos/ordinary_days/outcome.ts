@@ -40,8 +40,6 @@ export interface Outcome extends Finding {
   /** The events of the day so far. */
   readonly events: readonly Event[];
   readonly brokers: number;
-  /** Whether the latest event was an outage of all brokers. */
-  readonly isTotalOutage?: boolean;
   /** The reasons for which the producer has repeated requests since the latest event began, if its client tells them. */
   readonly retries: readonly string[];
 }
