@@ -19,30 +19,39 @@ test('a node that creates a cluster elects itself only once it belongs to the cl
   await node.stop();
 });
 
-/** Starts a node again, and returns the brokers in its answer to a client that connects as soon as it can. */
-async function firstBrokers(syncMs: number): Promise<number[]> {
+interface FirstAnswer {
+  readonly brokers: number[];
+  readonly wasUnfenced: boolean;
+}
+
+/** Starts a node again, and returns its answer to a client that connects as soon as it can. */
+async function firstAnswer(syncMs: number): Promise<FirstAnswer> {
   const node = await SingleNode.start([], { syncMs });
   await node.stop();
-  const ask = async (attempt: number): Promise<number[]> => {
+  const ask = async (attempt: number): Promise<FirstAnswer> => {
     const asking = node.ask(`early ${attempt}`, Metadata, 1, {
       topics: [],
       includeClusterAuthorizedOperations: false,
       includeTopicAuthorizedOperations: false,
     });
     const response = await asking.catch(error => assert.equal(error.code, 'ECONNREFUSED'));
-    return response === undefined ? await ask(attempt + 1) : response.brokers.map(({ nodeId }) => nodeId);
+    if (response === undefined) return await ask(attempt + 1);
+    return {
+      brokers: response.brokers.map(({ nodeId }) => nodeId),
+      wasUnfenced: node.logger.lines.some(({ message }) => message === 'Broker unfenced'),
+    };
   };
-  const answer = ask(0);
+  const asking = ask(0);
   await node.restart();
-  const brokers = await node.time.run(answer);
+  const answer = await node.time.run(asking);
   await node.stop();
-  return brokers;
+  return answer;
 }
 
-test('a client that connects during the start finds the broker in its first answer', async () => {
-  assert.deepEqual(await firstBrokers(5), [1]);
+test('a client that connects during the start gets its first answer from an unfenced broker', async () => {
+  assert.deepEqual(await firstAnswer(5), { brokers: [1], wasUnfenced: true });
 });
 
-test('a broker that takes long to be unfenced answers before that', async () => {
-  assert.deepEqual(await firstBrokers(200), []);
+test('a broker that takes long to be unfenced answers before that, and lists itself', async () => {
+  assert.deepEqual(await firstAnswer(200), { brokers: [1], wasUnfenced: false });
 });
