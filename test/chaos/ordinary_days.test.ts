@@ -83,6 +83,23 @@ test('a record that @platformatic/kafka loses is excused only if it was taken fo
     assert.equal(explain({ ...lost, detail: lost.detail.replace('600.0', stored) }), undefined, stored);
 });
 
+test('@platformatic/kafka may skip only the records of transactions in a copied log', () => {
+  const skipped = outcome({
+    kind: 'skipped',
+    service: { ...KAFKAJS, client: 'platformatic' },
+    occasion: 'restored',
+    detail: '2, first inner0=377 at restored-0@393',
+  });
+  assert.ok(explain(skipped));
+  for (const change of [
+    { service: KAFKAJS },
+    { occasion: 'aborted' },
+    { detail: '2, first k0=909 at restored-0@933' },
+    { detail: '12, first inner0=377 at restored-0@393' },
+  ] as const)
+    assert.equal(explain({ ...skipped, ...change }), undefined, JSON.stringify(change));
+});
+
 test('a crash is excused only by the error that caused it', () => {
   const crash = outcome({
     kind: 'consumer error',
