@@ -1,6 +1,7 @@
 /*
- * npm run docs -- screenshots [DIR] [NAME…]: pictures of the console's pages in light and dark, into docs/screenshots/ (or
- * DIR), all or those whose names contain one of NAME. The cluster in them is that of the page's tests. Needs Chromium.
+ * npm run docs -- screenshots: takes the pictures in docs/screenshots/ again.
+ * npm run docs -- screenshots DIR [NAME…]: writes pictures of the console's pages in light and dark into DIR, all or those
+ * whose names contain a NAME. The pictures show the cluster of the page's tests. Needs Chromium.
  */
 import fs from 'node:fs';
 import path from 'node:path';
@@ -11,6 +12,7 @@ import { buildPage, FixtureNode } from '../test/console/page/support/fixture_nod
 import { until } from '../test/support/until.ts';
 
 const MAX_BYTES = 150 * 1024;
+const MANUAL_FOLDER = 'docs/screenshots';
 
 interface Picture {
   readonly name: string;
@@ -115,7 +117,7 @@ const PICTURES: readonly Picture[] = [
   },
 ];
 
-const [folder = 'docs/screenshots', ...wanted] = process.argv.slice(2);
+const [folder = MANUAL_FOLDER, ...wanted] = process.argv.slice(2);
 fs.mkdirSync(folder, { recursive: true });
 const pageFolder = await buildPage();
 const browser = await chromium.launch({
@@ -126,6 +128,8 @@ let tooLarge = 0;
 for (const picture of PICTURES) {
   if (wanted.length > 0 && !wanted.some(each => picture.name.includes(each))) continue;
   for (const colorScheme of ['light', 'dark'] as const) {
+    const file = path.join(folder, `${picture.name}-${colorScheme}.png`);
+    if (folder === MANUAL_FOLDER && !fs.existsSync(file)) continue;
     const node = await FixtureNode.start(pageFolder, picture.data?.());
     const context = await browser.newContext({
       viewport: { width: picture.width ?? 1200, height: 740 },
@@ -144,7 +148,6 @@ for (const picture of PICTURES) {
     await page.waitForLoadState('load');
     await until(async () => (await page.locator('.loading').count()) === 0);
     await picture.act?.(page, node);
-    const file = path.join(folder, `${picture.name}-${colorScheme}.png`);
     const bytes = await page.screenshot({ path: file, animations: 'disabled' });
     if (bytes.length > MAX_BYTES) {
       console.error(`${file} has ${bytes.length} bytes, more than ${MAX_BYTES}`);

@@ -217,7 +217,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     name: '@platformatic/kafka takes committed records for aborted records',
     clients: ['platformatic'],
     kinds: ['skipped'],
-    // Of the transactions in these logs, compaction leaves at most eight committed records.
+    // Compaction leaves at most eight committed records of the transactions in these logs.
     when: ({ occasion, detail }) =>
       (occasion === 'restored' || occasion === 'mirrored') && /^[1-8], first inner/.test(detail),
     evidence:
