@@ -1,3 +1,4 @@
+import { counted } from '../model/counted.ts';
 import type { Alert } from './api/alerts.ts';
 
 /** The alerts about a broker that explain why partitions lack it. An earlier one takes an effect before a later one. */
@@ -42,8 +43,9 @@ export function foldEffects(alerts: readonly Alert[]): FoldedAlert[] {
     return causes.length === 0;
   });
   return shown.map(alert => {
-    const effects = Array.from(counts.get(alert) ?? [], ([name, count]) => `${count} ${name}`).join(', ');
-    return { ...alert, effects: effects && `It causes ${effects}.` };
+    const each = Array.from(counts.get(alert) ?? [], ([name, count]) => counted(count, `${name} alert`));
+    const effects = each.length > 1 ? `${each.slice(0, -1).join(', ')} and ${each.at(-1)}` : each.join('');
+    return { ...alert, effects: effects && `This problem also causes ${effects}.` };
   });
 }
 

@@ -13,13 +13,17 @@ const folded = (...alerts: Alert[]) =>
 test('inhibited alerts are counted at each of their causes', () => {
   assert.deepEqual(
     folded(down(2), down(3), effect(2), effect(2, 3), alert('IsrChurn', { muted: 'silenced' })),
-    ['BrokerDown It causes 2 UnderMinIsr.', 'BrokerDown It causes 1 UnderMinIsr.', 'IsrChurn'],
+    [
+      'BrokerDown This problem also causes 2 UnderMinIsr alerts.',
+      'BrokerDown This problem also causes 1 UnderMinIsr alert.',
+      'IsrChurn',
+    ],
   );
 });
 
 test('BrokersDown takes all inhibited alerts', () => {
   assert.deepEqual(folded(alert('BrokersDown'), { ...down(2), muted: 'inhibited' }, effect(2)), [
-    'BrokersDown It causes 1 BrokerDown, 1 UnderMinIsr.',
+    'BrokersDown This problem also causes 1 BrokerDown alert and 1 UnderMinIsr alert.',
   ]);
 });
 
@@ -31,6 +35,9 @@ test('pending alerts about the replicas of a demoted broker are counted at its d
   const behind = (...causes: number[]) => alert('UnderReplicatedPartitions', { state: 'pending', causes });
   assert.deepEqual(
     folded(alert('BrokerDemoted', { labels: { broker: '3' } }), behind(3), behind(3), behind(2, 3)),
-    ['BrokerDemoted It causes 2 UnderReplicatedPartitions.', 'UnderReplicatedPartitions'],
+    [
+      'BrokerDemoted This problem also causes 2 UnderReplicatedPartitions alerts.',
+      'UnderReplicatedPartitions',
+    ],
   );
 });
