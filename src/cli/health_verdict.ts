@@ -92,7 +92,7 @@ function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[]
   switch (problem.name) {
     case 'NoActiveController':
       return [
-        'The quorum has no leader, so the cluster cannot change. Start the controllers that are down. If all of them run, their leader may only be too busy to answer: try again.',
+        'The quorum has no leader, so the cluster cannot elect partition leaders or change topics. Start the controllers that are down. If all controllers run, their leader may just be too busy to answer: try again.',
       ];
     case 'BrokersDown':
     case 'BrokerDown':
@@ -101,7 +101,7 @@ function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[]
           facts.reported?.find(
             ({ subjects, what }) => what === 'BrokerTooOld' && subjects.includes(String(broker.id)),
           )?.text ??
-          `Broker ${broker.id} is fenced: it is down, or has lost the controller. Start it, or look into its log. If it will not come back, ${deadBrokerAdvice(broker)}.`,
+          `Broker ${broker.id} is fenced: it is down, or has lost contact with the controller. Start the broker, or check its log. If it will not come back, ${deadBrokerAdvice(broker)}.`,
       );
     case 'BrokerTooOld':
       return problem.subjects.map(({ id, whyTooOld }) => `Broker ${id} runs ${whyTooOld}.`);
@@ -115,7 +115,7 @@ function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[]
       return problem.subjects.map(({ id }) => {
         const lag = facts.voters?.find(voter => voter.id === id)?.lag ?? null;
         const records = lag === null ? '' : ` by ${counted(lag, 'record')}`;
-        return `Controller ${id} is behind the quorum${records}: it is down or slow. Start it, or look into its log. If it will not come back, "odradek cluster remove-controller ${id}" removes it.`;
+        return `Controller ${id} is behind the quorum${records}: it is down or slow. Start the controller, or check its log. If it will not come back, "odradek cluster remove-controller ${id}" removes it.`;
       });
     case 'OfflinePartitions':
       return offlineTexts(problem.subjects, facts);
@@ -129,7 +129,7 @@ function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[]
       ];
     case 'PreferredReplicaImbalance':
       return [
-        `${partitions(problem.subjects, 'is', 'are')} not led by the preferred replica. "odradek cluster elect" makes it the leader.`,
+        `${partitions(problem.subjects, 'is', 'are')} not led by the preferred replica. "odradek cluster elect" moves leadership back to the preferred replicas.`,
       ];
     case 'OfflineLogDirectory':
       return problem.subjects.map(
@@ -137,11 +137,11 @@ function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[]
       );
     case 'OpenToAll':
       return [
-        `Everyone who reaches ${listed(problem.subjects, MAX_NAMED)} may read and change everything. docs/deployment/security.md tells how to change that.`,
+        `Everyone who reaches ${listed(problem.subjects, MAX_NAMED)} may read and change everything. docs/deployment/security.md explains how to restrict access.`,
       ];
     case 'SingleCopy':
       return [
-        `${counted(problem.count, 'topic has', 'topics have')} a single replica, so a lost disk takes all of its records: ${listed(problem.subjects, MAX_NAMED)}.`,
+        `${counted(problem.count, 'topic has', 'topics have')} a single replica, so records are lost if a disk fails: ${listed(problem.subjects, MAX_NAMED)}.`,
       ];
   }
 }
@@ -152,7 +152,7 @@ type Subject = PartitionSubject<PartitionState>;
 function offlineTexts(subjects: readonly Subject[], { brokers, hasActiveController }: HealthFacts): string[] {
   if (!hasActiveController)
     return [
-      `${partitions(subjects, 'has', 'have')} no leader, so clients can't read or write there. Elections need the quorum.`,
+      `${partitions(subjects, 'has', 'have')} no leader, so clients can't read or write there. No partition leader can be elected until the quorum of controllers has a leader.`,
     ];
   const up = new Set(
     brokers.filter(({ isFenced, isReachable }) => !isFenced && isReachable).map(({ id }) => id),
@@ -167,12 +167,12 @@ function offlineTexts(subjects: readonly Subject[], { brokers, hasActiveControll
       down(isr).length > 0 ? down(isr) : down(replicas),
     );
     texts.push(
-      `${partitions(waiting, 'has', 'have')} no leader, so clients can't read or write there. Start ${brokerNames(awaited)}, with all volumes mounted. If these brokers are lost, "odradek cluster elect --unclean -t …" elects another replica, and the records that only they had are lost.`,
+      `${partitions(waiting, 'has', 'have')} no leader, so clients can't read or write there. Start ${brokerNames(awaited)}, with all volumes mounted. If no broker with all records will come back, "odradek cluster elect --unclean -t …" elects another replica, and the records that this replica lacks are lost.`,
     );
   }
   if (undecided.length > 0) {
     texts.push(
-      `${partitions(undecided, 'has', 'have')} no leader, so clients can't read or write there. All brokers with replicas are up, but none is known to have every record: a disk was lost, damaged or is offline. "odradek cluster elect --unclean -t …" elects a replica with the records that it has.`,
+      `${partitions(undecided, 'has', 'have')} no leader, so clients can't read or write there. All brokers with replicas are up, but none is known to have every record: a disk was lost, damaged or is offline. "odradek cluster elect --unclean -t …" elects a replica anyway, and the records that this replica lacks are lost.`,
     );
   }
   return texts;

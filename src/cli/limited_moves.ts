@@ -10,8 +10,8 @@ const LIFT_COMMAND = '"odradek cluster reassign --throttle none"';
 /** Says that a limit is in force. */
 export function limitText(rate: number, isMoving: boolean): string {
   return isMoving
-    ? `Moves copy at most ${formatRate(rate)} at each broker. ${LIFT_COMMAND} lifts this limit.`
-    : `A limit of ${formatRate(rate)} is left from moves that are over. ${LIFT_COMMAND} lifts it.`;
+    ? `Replica moves copy at most ${formatRate(rate)} at each broker. ${LIFT_COMMAND} lifts this limit.`
+    : `A limit of ${formatRate(rate)} for moving replicas is still set, although no replica is being moved. ${LIFT_COMMAND} lifts this limit.`;
 }
 
 interface LimitOptions {

@@ -26,12 +26,12 @@ export function growthAdvice(image: MetadataImage, node: DynamicSettings): Healt
   }
   return [
     advice('FewReplicas', few, {
-      lack: `fewer replicas than the ${replicas} of a new topic`,
+      lack: `fewer than ${replicas} replicas, the number that a new topic gets`,
       remedy: `To add replicas: odradek cluster reassign -t ${few[0]} -r ${replicas}`,
     }),
     advice('LowMinIsr', low, {
-      lack: `a lower min.insync.replicas than the ${minIsr} of a new topic with the default replication factor`,
-      remedy: `To raise it: odradek config set topic/${low[0]} min.insync.replicas=${minIsr}`,
+      lack: `min.insync.replicas below ${minIsr}, so a write with acks=all may be acknowledged with fewer than ${minIsr} copies`,
+      remedy: `New topics with the default replication factor require ${minIsr}. To raise the setting: odradek config set topic/${low[0]} min.insync.replicas=${minIsr}`,
     }),
   ].filter(({ count }) => count > 0);
 }

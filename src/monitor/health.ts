@@ -94,7 +94,7 @@ function described(problem: Problem<PartitionState>): Pick<HealthReason, 'text' 
   switch (problem.name) {
     case 'NoActiveController':
       return {
-        text: 'This node knows of no active controller, so nothing in the cluster can change. Start voters until a majority of them runs, and check their logs.',
+        text: "This node knows of no active controller, so the cluster can't elect partition leaders or change topics. Start controllers until a majority of the quorum runs, and check their logs.",
         subjects: [],
         command: 'odradek cluster quorum',
       };
@@ -121,14 +121,18 @@ function described(problem: Problem<PartitionState>): Pick<HealthReason, 'text' 
     }
     case 'QuorumVoterLagging': {
       const subjects = problem.subjects.map(({ id }) => String(id));
-      const text = `${counted(count, 'voter')} of the quorum ${count === 1 ? 'is' : 'are'} behind: ${listed(subjects, MOST_SUBJECTS, count)}. Start these nodes again, or check their logs: with another voter lost, the cluster may be unable to change. One that will not come back is removed with "odradek cluster remove-controller ${subjects[0]}".`;
+      const [controllers, are, remedy] =
+        count === 1
+          ? ['Controller', 'is', 'Start it again, or check its log']
+          : ['Controllers', 'are', 'Start them again, or check their logs'];
+      const text = `${controllers} ${listed(subjects, MOST_SUBJECTS, count)} ${are} behind the leader of the quorum. ${remedy}: if another controller fails, the cluster may be unable to elect partition leaders or change topics. If controller ${subjects[0]} will not come back, remove it with "odradek cluster remove-controller ${subjects[0]}".`;
       return { text, subjects, command: 'odradek cluster quorum' };
     }
     case 'OfflinePartitions':
       return partitions(problem, {
         one: "has no leader, so clients can't read or write it",
         many: "have no leader, so clients can't read or write them",
-        remedy: 'start the brokers with their in-sync replicas, with all volumes mounted',
+        remedy: 'start the brokers that hold the in-sync replicas, with all volumes mounted',
       });
     case 'UnderMinIsr':
       return partitions(problem, {
@@ -147,7 +151,8 @@ function described(problem: Problem<PartitionState>): Pick<HealthReason, 'text' 
         ...partitions(problem, {
           one: 'is not led by its preferred replica',
           many: 'are not led by their preferred replicas',
-          remedy: 'run "odradek cluster elect", or wait: the controller does it every few minutes',
+          remedy:
+            'run "odradek cluster elect", or wait: the controller elects the preferred replicas every few minutes',
         }),
         command: 'odradek cluster elect',
       };
@@ -159,7 +164,7 @@ function described(problem: Problem<PartitionState>): Pick<HealthReason, 'text' 
     case 'OpenToAll': {
       const { subjects } = problem;
       return {
-        text: `Everyone who reaches ${listed(subjects, MOST_SUBJECTS, count)} may read and change everything. docs/deployment/security.md tells how to change that.`,
+        text: `Everyone who reaches ${listed(subjects, MOST_SUBJECTS, count)} may read and change everything. docs/deployment/security.md explains how to restrict access.`,
         subjects: subjects.slice(0, MOST_SUBJECTS),
         command: 'odradek broker list',
       };
@@ -168,7 +173,7 @@ function described(problem: Problem<PartitionState>): Pick<HealthReason, 'text' 
       const { subjects } = problem;
       const what = count === 1 ? 'topic has a single replica' : 'topics have a single replica';
       return {
-        text: `${count} ${what}, so a lost disk takes all of its records: ${listed(subjects, MOST_SUBJECTS, count)}. To add replicas: odradek cluster reassign -t ${subjects[0]} -r 2`,
+        text: `${count} ${what}, so records are lost if a disk fails: ${listed(subjects, MOST_SUBJECTS, count)}. To add replicas: odradek cluster reassign -t ${subjects[0]} -r 2`,
         subjects,
         command: `odradek topic describe ${subjects[0]}`,
       };

@@ -9,13 +9,14 @@ export function olderNodes({ brokers, votingControllers }: ClusterImage): Health
   if (older.length === 0) return [];
   const ids = [...new Set(older.map(({ id }) => String(id)))];
   const features = [...new Set(older.flatMap(featuresHeldBack))];
-  const [nodes, run, them] = ids.length === 1 ? ['Node', 'runs', 'it'] : ['Nodes', 'run', 'them'];
+  const [nodes, run, them] =
+    ids.length === 1 ? ['Node', 'runs', 'this node'] : ['Nodes', 'run', 'these nodes'];
   return [
     {
       status: 'green',
       what: 'FeaturesHeldBack',
       count: ids.length,
-      text: `${nodes} ${listed(ids, MOST_SUBJECTS)} ${run} a release without features that need every node: ${features.join('; ')}. Upgrade or remove ${them}.`,
+      text: `${nodes} ${listed(ids, MOST_SUBJECTS)} ${run} a release that lacks features, which therefore stay off in the whole cluster: ${features.join('; ')}. Upgrade or remove ${them}.`,
       subjects: ids.slice(0, MOST_SUBJECTS),
       command: 'odradek broker list',
     },

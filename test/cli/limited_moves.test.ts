@@ -45,8 +45,8 @@ test('moves copy at a limit, which ends with them or with a command, and leaves 
     slow.stderr,
     /copy at most 1 kB\/s .* lift this limit: "odradek cluster reassign --throttle none"/,
   );
-  assert.match(await ok('cluster reassign --list'), /events-0 .*\n\nMoves copy at most 1 kB\/s/);
-  assert.match(await ok('cluster health'), /green: Moves copy at most 1 kB\/s/);
+  assert.match(await ok('cluster reassign --list'), /events-0 .*\n\nReplica moves copy at most 1 kB\/s/);
+  assert.match(await ok('cluster health'), /green: Replica moves copy at most 1 kB\/s/);
 
   assert.match(await ok('cluster reassign --throttle none'), /1 kB\/s is lifted/);
   assert.deepEqual(await kept(), Object.values(KEPT));

@@ -112,7 +112,7 @@ const TABLE: readonly Case[] = [
     build: three,
     leaderId: undefined,
     status: 'red',
-    reasons: [['NoActiveController', /Start voters until a majority/]],
+    reasons: [['NoActiveController', /Start controllers until a majority/]],
   },
   {
     what: 'a log directory of this node failed',

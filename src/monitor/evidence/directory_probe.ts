@@ -41,7 +41,7 @@ export class DirectoryProbe {
       file.write(0, [bytes]);
       await file.sync();
       const read = await file.read(0, bytes.length);
-      if (!read.equals(bytes)) this.#problem = 'a test write was read back with other bytes';
+      if (!read.equals(bytes)) this.#problem = 'a test write was read back with different content';
       else if (clock.monotonicMs() - this.#startedMs <= OVERDUE_MS) this.#problem = undefined;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;

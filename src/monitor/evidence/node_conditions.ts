@@ -26,7 +26,7 @@ export function conditionsOf<View>(
 /** The leader of the quorum still counts a lost directory as a voter for some seconds, so only its node can tell. */
 export function voterConditions({ nodeId, quorum }: BrokerParts): NodeCondition[] {
   if (!quorum.isReplacing) return [];
-  const text = `Controller ${nodeId} has a new directory and is not a voter yet. Stop no other controller until it is.`;
+  const text = `Controller ${nodeId} has a new directory and is not a voter yet. Do not stop another controller until controller ${nodeId} is a voter.`;
   return [{ name: 'VoterReplacing', isRed: false, text, command: 'odradek cluster quorum' }];
 }
 

@@ -54,7 +54,7 @@ function staleMetadata(ownId: number): HealthReason {
     status: 'yellow',
     what: 'MetadataStale',
     count: 1,
-    text: `Node ${ownId} gets no metadata from a leader of the quorum, so the current state of brokers and partitions is unknown to it.`,
+    text: `Node ${ownId} gets no metadata from a leader of the quorum, so its view of brokers and partitions may be out of date. Check that a majority of the controllers runs, and that node ${ownId} can reach them.`,
     subjects: [String(ownId)],
     command: 'odradek cluster quorum',
   };
@@ -65,7 +65,7 @@ function unknownNodes(ids: readonly string[], ownId: number): HealthReason {
     status: 'yellow',
     what: 'NodeStateUnknown',
     count: ids.length,
-    text: `The state of ${ids.length === 1 ? 'node' : 'nodes'} ${listed(ids, MOST_SUBJECTS)} is unknown: node ${ownId} has no recent report. Check the processes, and their links to the active controller.`,
+    text: `The state of ${ids.length === 1 ? 'node' : 'nodes'} ${listed(ids, MOST_SUBJECTS)} is unknown: node ${ownId} has no recent health report from ${ids.length === 1 ? 'that node' : 'those nodes'}. Check that all nodes run and can reach the active controller.`,
     subjects: ids.slice(0, MOST_SUBJECTS),
     command: 'odradek cluster quorum',
     nodes: ids.map(Number),

@@ -115,7 +115,7 @@ export class PathProbe {
     this.#metadata = isBehind ? standingAt(applied, this.#metadata, nowMs) : undefined;
     const isStalled = nowMs - (this.#metadata?.sinceMs ?? nowMs) >= METADATA_STALLED_MS;
     if (!isStalled) return [];
-    const problem = 'new records of the metadata log are not replicated, fsynced and applied in time';
+    const problem = 'the node takes too long to replicate, fsync and apply new records of the metadata log';
     return [{ directory: disk.absolutePath(directories.metadataDirectory), problem }];
   }
 
