@@ -62,8 +62,8 @@ export function describeMiss(miss: GroupMiss): { readonly text: string; readonly
   return {
     text:
       reason === 'overtaken'
-        ? `Group ${group} misses up to ${count} of ${placeOf(miss)}, deleted before the group had committed that far. With auto.offset.reset=latest, it also skips the remaining records, unless you stop its consumers and move it.`
-        : `Group ${group} is at offset ${resumeAt + records} of ${placeOf(miss)}, beyond offset ${resumeAt}, where the log ended. It skips up to ${counted(records, 'new record')}, unless you stop its consumers and move it.`,
+        ? `Group ${group} misses up to ${count} of ${placeOf(miss)}, deleted before the group had committed that far. If its consumers use auto.offset.reset=latest, the group also skips the remaining records, unless you stop the consumers and move the group's offset to the start of the log.`
+        : `Group ${group} is at offset ${resumeAt + records} of ${placeOf(miss)}, beyond offset ${resumeAt}, where the log ended. It skips up to ${counted(records, 'new record')}, unless you stop its consumers and move its offset back to ${resumeAt}.`,
     command: `odradek group seek -t ${topic}:${partitions.join()} --to ${goal} ${lastArgument(group)}`,
   };
 }

@@ -75,7 +75,7 @@ describe('the alerts of a node', () => {
     assert.equal(found!.scope, 'cluster');
     assert.match(
       found!.text,
-      /^Group slow keeps committing the same offset in lagging-0, and is 5 records behind\. Its next record is at offset 1\. Check that its consumers run, and skip the record only if their log names it: they may fail on a later one, or in another partition\. Since \d{4}-.*Z\. See: odradek group skip -t lagging:0 --offset 1 --wait 5m slow$/,
+      /^Group slow keeps committing the same offset in lagging-0, and is 5 records behind\. Its next record is at offset 1\. Check that its consumers run\. Skip this record only if the consumers' log shows that they fail on it: the cause may also be a later record, or a record in another partition\. Since \d{4}-.*Z\. See: odradek group skip -t lagging:0 --offset 1 --wait 5m slow$/,
     );
     const [webhook] = told('ConsumerGroupStalled');
     assert.equal(webhook!.status, 'firing');

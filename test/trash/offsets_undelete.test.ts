@@ -89,7 +89,7 @@ test('a group with members gets its offsets from a later run, when they have lef
   };
   await beat(0);
   assert.deepEqual(await undelete(world), ['group orders 17: has members']);
-  assert.match(alertOf(world), /restore is not finished/);
+  assert.match(alertOf(world), /restore of the offsets is not finished/);
   assert.deepEqual(await world.offsets(), {});
   await beat(-1);
   assert.deepEqual(await undelete(world), ['group orders 17: restored']);
@@ -101,7 +101,7 @@ test('an interrupted run keeps the alert, and the next run finishes it', async (
   await world.delete(GROUP_OFFSETS_TOPIC);
   assert.match(String(await world.undelete(GROUP_OFFSETS_TOPIC)), /odradek topic restore __consumer_offsets/);
   ok(await world.undelete(GROUP_OFFSETS_TOPIC, { as: UNDELETED_OFFSETS_TOPIC }));
-  assert.match(alertOf(world), /restore is not finished/);
+  assert.match(alertOf(world), /restore of the offsets is not finished/);
   assert.deepEqual(await undelete(world), ['group orders 17: restored']);
   assert.equal(alertOf(world), '');
 });
@@ -136,7 +136,7 @@ test('a final deletion is reported for a while, and leaves nothing to restore', 
   const [item] = await world.items();
   ok(await world.use(client => purgeItem(client, item!)));
   await world.time.advance(500);
-  assert.match(alertOf(world), /The trash does not have them/);
+  assert.match(alertOf(world), /The trash does not have the offsets/);
   assert.match(
     String(await world.use(undeleteOffsets)),
     /Cannot restore "__consumer_offsets": the trash has nothing/,

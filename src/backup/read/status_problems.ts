@@ -39,21 +39,21 @@ export function statusInHeader(head: ManifestHeader) {
 }
 
 export function describeLoss({ lostMs, url }: BackupStatus): string {
-  return `Restore points before ${new Date(lostMs).toISOString()} are lost or damaged, because objects disappeared from ${url}, or have changed. Check its mount or lifecycle rules`;
+  return `Restore points before ${new Date(lostMs).toISOString()} are lost or damaged, because objects disappeared from ${url}, or have changed. Check the mount or the lifecycle rules of the store`;
 }
 
 export function describeDifference(difference: Difference): string {
   const { endOffset, isRewritten, partition, pointSequence, startOffset, topic } = difference;
   const range = `offsets ${startOffset} to ${endOffset - 1n}`;
   const what = isRewritten
-    ? `${topic}-${partition} no longer has all records that the backup had at ${range}, as after an unclean election or the return to a snapshot of a disk`
+    ? `${topic}-${partition} no longer has all records that the backup had at ${range}, which can happen after an unclean election or after a disk is restored from a snapshot`
     : `${topic}-${partition} has lost records that the backup has at ${range}`;
   if (pointSequence === 0 || isInternalTopic(topic)) return what;
-  return `${what}. To get them, restore with --point ${pointSequence} --topic ${topic} --as OTHER`;
+  return `${what}. To recover the records, restore with --point ${pointSequence} --topic ${topic} --as OTHER`;
 }
 
 export function describeUse({ usedShare }: BackupStatus): string {
-  return `The backup has ${Math.floor(100 * usedShare)} % of the extents that its index can hold, and stops at 100 %. Exclude large topics with backup.topics, or lower their retention`;
+  return `The index of the backup is ${Math.floor(100 * usedShare)} % full, and the backup stops at 100 %. Exclude large topics with backup.topics, or lower their retention`;
 }
 
 export function describePartial({ behind, behindCount, pointSequence }: ManifestHeader): string {

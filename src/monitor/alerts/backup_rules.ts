@@ -110,7 +110,7 @@ export const BACKUP_RULES: readonly Rule<BackupView>[] = [
       return finding(
         nodeId,
         unprovenMs,
-        `No restore point of the last ${counted(Math.floor(unprovenMs / HOUR_MS), 'hour')} at ${url} was read back whole. ${why}.`,
+        `No restore point of the last ${counted(Math.floor(unprovenMs / HOUR_MS), 'hour')} at ${url} has been verified by reading it back in full. ${why}.`,
       );
     },
   },

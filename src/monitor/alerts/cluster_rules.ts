@@ -126,7 +126,7 @@ export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
             {
               labels: {},
               value: 1,
-              summary: `${healingObstacle}. Start these brokers again, or make room on the others.`,
+              summary: `${healingObstacle}. Start the dead brokers again, or free disk space on the other brokers.`,
               command: 'odradek logdirs',
             },
           ],
@@ -162,7 +162,7 @@ export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
         {
           labels: {},
           value: changes,
-          summary: `Replicas keep falling out of sync and catching up: ${changes} changes in the last minute, most of them of ${names}. A broker, its disk or its network is overloaded.`,
+          summary: `Replicas keep falling out of sync and catching up: ${changes} changes in the last minute, most often for ${names}. A broker, its disk or its network is overloaded.`,
           command: `odradek topic describe ${topicOf(most[0]![0])}`,
         },
       ];
@@ -234,7 +234,7 @@ export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
             {
               labels: {},
               value: unwatchedGroups,
-              summary: `${counted(unwatchedGroups, 'group has', 'groups have')} no metrics and alerts, because only ${MAX_WATCHED_GROUPS} are watched. Groups with members come first. Delete unused groups, or lower offsets.retention.minutes.`,
+              summary: `${counted(unwatchedGroups, 'group has', 'groups have')} no metrics or alerts, because the cluster monitors at most ${MAX_WATCHED_GROUPS} groups and prefers groups with members. Delete unused groups, or lower offsets.retention.minutes.`,
               command: 'odradek group list',
             },
           ],
@@ -252,7 +252,7 @@ export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
       laggingVoters(voters, threshold).map(({ id, behindMs }) => ({
         labels: { voter: String(id) },
         value: behindMs,
-        summary: `Voter ${id} of the quorum ${Number.isFinite(behindMs) ? `has been behind for ${seconds(behindMs)}` : 'has not caught up with its leader'}: with another voter lost, the cluster may be unable to change. Start it again, or remove it for good with "odradek cluster remove-controller ${id}".`,
+        summary: `Controller ${id} ${Number.isFinite(behindMs) ? `has been behind the leader of the quorum for ${seconds(behindMs)}` : 'has not caught up with the leader of the quorum'}. If another controller fails, the cluster may be unable to elect partition leaders or change topics. Start controller ${id} again, or remove it for good with "odradek cluster remove-controller ${id}".`,
         command: 'odradek cluster quorum',
         causes: [id],
       })),
@@ -266,7 +266,7 @@ export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
         {
           labels: {},
           value: controllerChanges.length,
-          summary: `The quorum elected ${controllerChanges.length} leaders in the last ten minutes: voters are overloaded, or can't reach each other.`,
+          summary: `The quorum elected ${controllerChanges.length} leaders in the last ten minutes: the controllers are overloaded, or can't reach each other.`,
           command: 'odradek cluster quorum',
         },
       ];
@@ -347,7 +347,7 @@ function groupsThat(verdict: Problem) {
         labels: { consumergroup: group, topic, partition: String(partition) },
         value: Number(lag),
         summary: isStuck
-          ? `${problem} Its next record is at offset ${offset}. Check that its consumers run, and skip the record only if their log names it: they may fail on a later one, or in another partition.`
+          ? `${problem} Its next record is at offset ${offset}. Check that its consumers run. Skip this record only if the consumers' log shows that they fail on it: the cause may also be a later record, or a record in another partition.`
           : problem,
         command: isStuck
           ? skipCommand({ group, topic, partition, offset })
@@ -360,13 +360,13 @@ function groupsThat(verdict: Problem) {
 
 function whyRebalancing({ group, slowMember, state }: RebalancingGroup): string {
   if (state === 'NotReady') {
-    return `Group ${group} has no tasks, because topics that it reads are missing or their numbers of partitions do not fit.`;
+    return `Group ${group} has no tasks, because topics that it reads are missing or have mismatched partition counts.`;
   }
   if (slowMember === undefined) {
     return `Group ${group} does not finish its rebalance: a member does not answer, or members keep coming and going.`;
   }
   const { clientHost, clientId, holds } = slowMember;
-  return `Group ${group} waits for its member ${clientId} at ${clientHost}, which has yet to give up ${holds} of its partitions. Check whether its program still polls.`;
+  return `Group ${group} waits for its member ${clientId} at ${clientHost}, which has yet to give up ${holds} of its partitions. Check whether that consumer still polls for records.`;
 }
 
 function missing({ replicas, isr }: PartitionRegistration): number[] {

@@ -1,4 +1,5 @@
 import type { LogDirectories } from '../../log/directories/log_directories.ts';
+import { counted } from '../../model/counted.ts';
 import { NO_NODE } from '../../model/ids.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ReplicaLoss } from '../../replica/repair/replica_losses.ts';
@@ -67,9 +68,9 @@ export const DAMAGE_RULES: readonly Rule<
         value: count,
         health: mayHideLoss ? 'yellow' : 'green',
         summary:
-          `Node ${nodeId} found ${path} damaged: ${problem}.${count > 1 ? ` Its log names ${count - 1} more.` : ''} ` +
-          (mayHideLoss ? 'Its logs may lack their last records. ' : '') +
-          'It repairs what other files or replicas have. Check the disk, and whether a program or person changes its files.',
+          `Node ${nodeId} found ${path} damaged: ${problem}.${count > 1 ? ` The node's log names ${counted(count - 1, 'more damaged file')}.` : ''} ` +
+          (mayHideLoss ? 'Partitions on this node may lack their last records. ' : '') +
+          'The node repairs what it can from other files or replicas. Check the disk, and whether a program or person changes the files on it.',
         command: 'odradek cluster health',
       })),
   },
@@ -79,14 +80,14 @@ function findingOf(nodeId: number, replica: DamagedReplica, backup: BackedUpTopi
   const { topic, partition, logDirectory, offsets, path, state, stopsClients } = replica;
   const name = `${topic}-${partition}`;
   const summaries: Record<ReplicaLoss['state'], string> = {
-    waiting: `${name} is damaged at ${offsets} in ${path} of node ${nodeId}. Readers of this replica wait there until another replica gives the records: start the brokers of the other replicas, and check that the disk has room.`,
+    waiting: `${name} is damaged at ${offsets} in ${path} of node ${nodeId}. Readers of this replica wait at the damage until another replica supplies the records: start the brokers of the other replicas, and check that the disk has room.`,
     cut: `${name} has lost ${offsets} from the end of its log in ${logDirectory} of node ${nodeId}. ${
       stopsClients
-        ? 'No running replica has them, so the partition waits: start the brokers of the other replicas, put the files back, or accept the loss.'
-        : 'It copies them again from its leader.'
+        ? 'No running replica has the lost records, so the partition waits for them: start the brokers of the other replicas, put the missing files back, or accept the loss.'
+        : "The node copies the lost records again from the partition's leader."
     }`,
-    lost: `${name} is damaged at ${offsets} in ${logDirectory} of node ${nodeId}. No other replica has given the records, so readers miss them. Check the disk; to accept the loss, run the command or remove ${path}.`,
-    forked: `The history of ${name} has forked: its leader had lost records, and has committed others since. Node ${nodeId} has given up the acknowledged ${offsets}. "odradek topic trash" lists them as a branch of ${topic} while the trash keeps them: restore that, and then accept the loss.`,
+    lost: `${name} is damaged at ${offsets} in ${logDirectory} of node ${nodeId}. No other replica has supplied the records, so readers miss them. Check the disk. To accept the loss, run "odradek cluster accept-loss -t ${topic}:${partition}", or remove ${path}.`,
+    forked: `The history of ${name} has forked: its leader lost records, and has since committed different records in their place. Node ${nodeId} has removed the acknowledged ${offsets} from its log. While the trash keeps the removed records, "odradek topic trash" lists them as a branch of ${topic}: restore that branch, and then accept the loss.`,
   };
   const isRepaired = state === 'waiting' || (state === 'cut' && !stopsClients);
   return {

@@ -12,7 +12,7 @@ export function findDeletedOffsets({ configs, topics }: MetadataImage, nowMs: nu
   const found = (summary: string, command: string) => [{ labels: {}, value: 1, summary, command }];
   if (topics.byName(UNDELETED_OFFSETS_TOPIC) !== undefined)
     return found(
-      `${DELETED} Its restore is not finished. Stop the consumers and repeat it, or give it up by deleting the topic ${UNDELETED_OFFSETS_TOPIC}.`,
+      `${DELETED} The restore of the offsets is not finished. Stop the consumers and run the restore again, or abandon the restore by deleting the topic ${UNDELETED_OFFSETS_TOPIC}.`,
       RESTORE,
     );
   const entries = configs.trash.entries.filter(({ topic }) => topic === GROUP_OFFSETS_TOPIC);
@@ -23,7 +23,7 @@ export function findDeletedOffsets({ configs, topics }: MetadataImage, nowMs: nu
   );
   return isErased
     ? found(
-        `${DELETED} The trash does not have them: move each group to the time of the deletion.`,
+        `${DELETED} The trash does not have the offsets: reset each group to the time of the deletion.`,
         'odradek group list',
       )
     : [];

@@ -263,10 +263,10 @@ function findingOf({ group, partition, topic }: GroupPartition, report: Report):
   const miss = { ...report, group, topic, partitions: [partition] };
   const labels = { consumergroup: group, topic, partition: String(partition) };
   const { command, text } = describeMiss(miss);
-  const past = `Group ${group} has gone on in ${placeOf(miss)}, and may have missed up to ${counted(records, 'record')}`;
+  const past = `Group ${group} has gone on reading ${placeOf(miss)}, and may have missed up to ${counted(records, 'record')}`;
   const value = Number(records);
   if (reason === 'beyond end') {
-    const skipped = `${past} from offset ${resumeAt} on, since its offset was beyond the end of the log. To read from there, stop its consumers and move it.`;
+    const skipped = `${past} from offset ${resumeAt} on, since its offset was beyond the end of the log. To read the missed records, stop the group's consumers and move its offset back to ${resumeAt}.`;
     // The next controller needs the offset: the log may have grown past it by then.
     return {
       labels: { ...labels, offset: String(offset) },
@@ -279,7 +279,7 @@ function findingOf({ group, partition, topic }: GroupPartition, report: Report):
   return {
     labels,
     value,
-    summary: `${past}, deleted before the group had committed that far. With auto.offset.reset=latest, it has also skipped the later records${resumeAt < 0n ? '' : `, from offset ${resumeAt} on`}.`,
+    summary: `${past}, deleted before the group had committed that far. If its consumers use auto.offset.reset=latest, the group has also skipped the later records${resumeAt < 0n ? '' : `, from offset ${resumeAt} on`}.`,
     command: `odradek group describe ${lastArgument(group)}`,
   };
 }

@@ -67,7 +67,7 @@ export const MACHINE_RULES: readonly Rule<{ readonly nodeId: number; readonly ma
             {
               labels: { broker: String(nodeId) },
               value: Math.round((machine.clock.aheadMs ?? 0) / 1000),
-              summary: `The clock of node ${nodeId} ${describeClock(machine.clock)}, so the node deletes and expires nothing by time. Check the date and the time service of its machine.`,
+              summary: `The clock of node ${nodeId} ${describeClock(machine.clock)}, so the node has paused time-based retention and expiry. Check the date and the time service of its machine.`,
               command: `odradek broker describe ${nodeId}`,
             },
           ],

@@ -1,5 +1,5 @@
 import { MAX_PARTITION_PRODUCERS, type ProducerUsage } from '../../log/producers/producer_budget.ts';
-import { grouped } from '../../model/counted.ts';
+import { counted, grouped } from '../../model/counted.ts';
 import type { MemoryUse } from '../process_facts.ts';
 import type { Finding } from './alert.ts';
 import type { Rule } from './rule.ts';
@@ -22,11 +22,11 @@ function producerFinding(nodeId: number, { count, fullest, limit }: ProducerUsag
   const most =
     fullest === undefined
       ? ''
-      : ` ${fullest.name} has the most: ${grouped(fullest.count)} of ${grouped(MAX_PARTITION_PRODUCERS)} that a partition may have.`;
+      : ` Partition ${fullest.name} has the most producers: ${grouped(fullest.count)}, with a limit of ${grouped(MAX_PARTITION_PRODUCERS)} per partition.`;
   return {
     labels: { broker: String(nodeId) },
     value: count,
-    summary: `Broker ${nodeId} ${what}: its partitions remember ${grouped(count)}, and its budget is ${grouped(limit)}.${most} Make applications reuse their producers, or give the broker more memory.`,
+    summary: `Broker ${nodeId} ${what}: it keeps state for ${counted(count, 'producer')}, counting a producer once for each partition that it writes to, and the broker's limit is ${grouped(limit)}.${most} Make applications reuse their producers, or give the broker more memory.`,
     command: `odradek broker describe ${nodeId}`,
   };
 }
@@ -64,7 +64,7 @@ export const MEMORY_RULES: readonly Rule<MemoryView>[] = [
         ({ advice, key, name }) => ({
           labels: { broker: String(nodeId), resource: name },
           value: used[key] / limits[key],
-          summary: `Node ${nodeId} uses ${megabytes(used[key])} of its ${megabytes(limits[key])} MiB of ${name}, and may exit when that is full. ${advice}, or add brokers.`,
+          summary: `Node ${nodeId} uses ${megabytes(used[key])} of its ${megabytes(limits[key])} MiB of ${name}, and may exit when it reaches this limit. ${advice}, or add brokers.`,
           command: `odradek broker describe ${nodeId}`,
         }),
       );

@@ -43,7 +43,7 @@ export const MIRROR_RULES: readonly Rule<MirrorView>[] = [
           summary: `The mirror ${mirror.name} has stopped copying ${listed(
             stopped.map(({ name }) => name),
             3,
-          )}. ${first.name}: ${first.report.problem}. "odradek mirror recopy ${mirror.name}" copies again what the source has, and a failover keeps the topic as it is.`,
+          )}. ${first.name}: ${first.report.problem}. To copy the stopped partitions from the source again, run "odradek mirror recopy ${mirror.name}". To keep the present copy instead, fail the topic over to this cluster.`,
         }
       );
     }),
@@ -60,10 +60,10 @@ export const MIRROR_RULES: readonly Rule<MirrorView>[] = [
       const why =
         mirror.state === 'paused'
           ? 'The mirror is paused'
-          : worst.report.problem || 'Check the link and the throttle';
+          : worst.report.problem || 'Check the network link to the source and the throttle of the mirror';
       return {
         value,
-        summary: `The mirror ${mirror.name} is ${counted(value, 'second')} behind in ${worst.name}: a failover would lose the records of that time. ${why}.`,
+        summary: `The mirror ${mirror.name} is ${counted(value, 'second')} behind in ${worst.name}: a failover now would lose the records that were written in that time. ${why}.`,
       };
     }),
   },

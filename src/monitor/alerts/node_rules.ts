@@ -94,7 +94,7 @@ export const NO_ACTIVE_CONTROLLER: Rule<Pick<NodeAlertView, 'leaderId' | 'nodeId
             labels: { broker: String(nodeId) },
             value: 1,
             summary:
-              'The quorum has no leader: nothing in the cluster can change, and partitions get no new leaders. Start voters until a majority runs.',
+              "The quorum has no leader, so the cluster can't elect partition leaders or change topics. Start controllers until a majority of the quorum runs.",
             command: 'odradek cluster quorum',
           },
         ],
@@ -115,7 +115,7 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
             {
               labels: { broker: String(nodeId) },
               value: 1,
-              summary: `Controller ${leaderId} is active, and runs ${whyLeaderTooOld}. It lets older brokers serve, which hide remote records and take writes to read-only topics. Upgrade all older nodes now.`,
+              summary: `Controller ${leaderId} is active, and runs ${whyLeaderTooOld}. This controller lets older brokers serve clients, although those brokers hide the records in tiered storage and accept writes to read-only topics. Upgrade all older nodes now.`,
               command: 'odradek cluster quorum',
             },
           ],
@@ -219,7 +219,7 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
       refusedCertificates.map(({ listener, problem }) => ({
         labels: { broker: String(nodeId), listener },
         value: 1,
-        summary: `Listener ${listener} of node ${nodeId} goes on with its old certificate, because the new one can't be used: ${problem}`,
+        summary: `Listener ${listener} of node ${nodeId} keeps using its old certificate, because the new certificate can't be used: ${problem}`,
         command: `odradek broker describe ${nodeId}`,
       })),
   },
@@ -238,7 +238,7 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
       archivedRecords.map(({ count, group, topic }) => ({
         labels: { broker: String(nodeId), consumergroup: group, topic },
         value: count,
-        summary: `Share group ${group} gave up ${counted(count, 'record')} of ${topic}, because they were delivered too often without success. The log of its consumers should say why they fail.`,
+        summary: `Share group ${group} gave up on ${counted(count, 'record')} of ${topic} after too many failed deliveries. The log of the group's consumers should say why processing fails.`,
         command: `odradek group describe ${shellWord(group)}`,
       })),
   },
@@ -270,7 +270,7 @@ function hanging(nodeId: number, transaction: HangingTransaction): Finding {
     return {
       ...facts,
       labels: { broker: String(nodeId), topic, partition: String(partition), producerId: String(producerId) },
-      summary: `A transaction of producer ${producerId} is open in ${where}, and no coordinator knows it: consumers with read_committed wait there until it is aborted.`,
+      summary: `A transaction of producer ${producerId} is open in ${where}, and no coordinator knows it: consumers with read_committed can't read past the transaction until you abort it.`,
       command: `odradek transaction abort --partition ${topic}:${partition} --producer ${producerId} --execute`,
     };
   }
@@ -280,7 +280,7 @@ function hanging(nodeId: number, transaction: HangingTransaction): Finding {
     return {
       ...facts,
       labels,
-      summary: `The transaction of ${transactionalId} (producer ${producerId}) has ended, but some of ${where} lack its marker: each partition needs a leader and enough in-sync replicas to take it.`,
+      summary: `The transaction of ${transactionalId} (producer ${producerId}) has ended, but its commit or abort marker is not yet written to all of its partitions (${where}). Check that each partition has a leader and enough in-sync replicas.`,
       command: `odradek transaction describe ${id}`,
     };
   }

@@ -14,8 +14,8 @@ export const PROBE_RULES: readonly Rule<ProbeView>[] = [
       stalled.map(({ directory, partitions }) => {
         const cause =
           directory === undefined
-            ? 'Their logs are not open: check its disks.'
-            : `Check its disk at ${directory}, and the disks and links of the followers.`;
+            ? 'The broker does not have the log files open: check its disks.'
+            : `Check the broker's disk at ${directory}, and the disks and network links of the followers.`;
         return {
           labels: { broker: String(nodeId), ...(directory !== undefined && { logDirectory: directory }) },
           value: partitions.length,

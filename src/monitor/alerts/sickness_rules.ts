@@ -15,7 +15,7 @@ export interface SicknessView {
 const CAUSES: Partial<Record<Reason, string>> = {
   'disk-stalled': 'stalled',
   'disk-slow': 'was far slower than those of other brokers',
-  'link-slow': 'held up the leaders that it follows',
+  'link-slow': 'delayed replication from the partition leaders',
   unreachable: 'does not let other brokers reach it: check firewalls, its advertised listeners and the MTU',
 };
 
@@ -49,7 +49,7 @@ export const SICKNESS_RULES: readonly Rule<SicknessView>[] = [
             ...(reason === 'unreachable' && { reason }),
           },
           value: 1,
-          summary: `Broker ${nodeId} is demoted because ${part} ${CAUSES[reason]}. Other replicas take over where they can. It returns by itself after a probation.`,
+          summary: `Broker ${nodeId} is demoted because ${part} ${CAUSES[reason]}. Other replicas take over as leaders where they can. The demotion ends by itself once the problem has stayed away for a probation period.`,
           command: `odradek broker describe ${nodeId}`,
         };
       }),

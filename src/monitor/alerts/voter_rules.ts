@@ -45,7 +45,7 @@ export const CONTROLLER_NOT_VOTER: Rule<{
       {
         labels: { broker: String(nodeId) },
         value: now,
-        summary: `Controller ${nodeId} runs, but is not a voter. The quorum survives ${now === 0 ? 'no failure' : counted(now, 'failure')} with its ${counted(voters, 'voter')}, and would survive ${possible} with all ${voters + outsiders} controllers. "odradek cluster add-controller ${nodeId}" adds it.`,
+        summary: `Controller ${nodeId} runs, but is not a voter. The quorum survives ${now === 0 ? 'no failure' : counted(now, 'failure')} with its ${counted(voters, 'voter')}, and would survive ${possible} with all ${voters + outsiders} controllers. "odradek cluster add-controller ${nodeId}" makes controller ${nodeId} a voter.`,
         command: `odradek cluster add-controller ${nodeId}`,
       },
     ];

@@ -122,7 +122,7 @@ const TABLE: readonly Case[] = [
     rule: 'ReplicasNotRebuilt',
     what: 'the reason',
     view: view(three, { healingObstacle: '3 partitions keep replicas on dead brokers: no room' }),
-    findings: [[{}, /^3 partitions .*: no room\. Start these brokers again/, 'odradek logdirs']],
+    findings: [[{}, /^3 partitions .*: no room\. Start the dead brokers again/, 'odradek logdirs']],
   },
   {
     rule: 'UncleanLeaderElection',
@@ -179,7 +179,7 @@ const TABLE: readonly Case[] = [
     findings: [
       [
         {},
-        /7 changes in the last minute, most of them of b-0 on broker 2, a-0 on broker 1\./,
+        /7 changes in the last minute, most often for b-0 on broker 2, a-0 on broker 1\./,
         'odradek topic describe b',
       ],
     ],
@@ -214,7 +214,7 @@ const TABLE: readonly Case[] = [
       [
         'ConsumerGroupStopped',
         'a',
-        /^Group a has stopped committing offsets in orders-3, and is 42 records behind\. Its next record is at offset 7\. Check that its consumers run, and skip the record only if their log names it: they may fail on a later one, or in another partition\.$/,
+        /^Group a has stopped committing offsets in orders-3, and is 42 records behind\. Its next record is at offset 7\. Check that its consumers run\. Skip this record only if the consumers' log shows that they fail on it: the cause may also be a later record, or a record in another partition\.$/,
         'skip -t orders:3 --offset 7 --wait 5m a',
       ],
       [
@@ -275,7 +275,12 @@ const TABLE: readonly Case[] = [
     }),
     threshold: 10_000,
     findings: [
-      [{ voter: '3' }, /^Voter 3 of the quorum has been behind for 12 s/, 'odradek cluster quorum', [3]],
+      [
+        { voter: '3' },
+        /^Controller 3 has been behind the leader of the quorum for 12 s/,
+        'odradek cluster quorum',
+        [3],
+      ],
     ],
   },
   {

@@ -107,7 +107,7 @@ test('a slow consumer that resets itself between two polls is reported for ten m
   const poll = watch();
   await poll(...times(8, at => ({ offset: 10 * at, end: 1_000 })));
   const summaries = await poll(...times(121, at => ({ start: 900, offset: 905 + at, end: 2_000 })));
-  assert.match(summaries[0]!, /gone on in orders-0, and may have missed up to 830 records/);
+  assert.match(summaries[0]!, /gone on reading orders-0, and may have missed up to 830 records/);
   assert.deepEqual(summaries.slice(-2), [summaries[0], '']);
 });
 
@@ -149,7 +149,7 @@ test('a kafkajs consumer that resets itself with a negative commit is reported f
   );
   assert.match(
     summaries[1]!,
-    /gone on in orders-0, and may have missed up to 50 records.* from offset 60 on/,
+    /gone on reading orders-0, and may have missed up to 50 records.* from offset 60 on/,
   );
   assert.deepEqual(summaries.slice(-2), [summaries[1], '']);
 });

@@ -88,7 +88,7 @@ const TABLE: readonly Case[] = [
       [
         'forked',
         '/d/t-0/7-8.forked',
-        /^The history of t-0 has forked.*Node 2 has given up the acknowledged offset 7/,
+        /^The history of t-0 has forked.*Node 2 has removed the acknowledged offset 7 from its log/,
       ],
     ] as const
   ).map(([state, path, summary]) => ({
@@ -113,7 +113,8 @@ const TABLE: readonly Case[] = [
     view: {
       damagedFiles: [{ logDirectory: '/d', path: '/d/t-0/0.log', problem: 'it is missing', count: 3 }],
     },
-    summary: /^Node 2 found \/d\/t-0\/0.log damaged: it is missing\. Its log names 2 more\./,
+    summary:
+      /^Node 2 found \/d\/t-0\/0.log damaged: it is missing\. The node's log names 2 more damaged files\./,
   },
   {
     rule: 'OfflineLogDirectory',
@@ -164,7 +165,7 @@ const TABLE: readonly Case[] = [
   {
     rule: 'CertificateRefused',
     view: { refusedCertificates: [{ listener: 'CLIENT', problem: 'there is no private key' }] },
-    summary: /^Listener CLIENT of node 2 goes on with its old certificate, .*: there is no private key$/,
+    summary: /^Listener CLIENT of node 2 keeps using its old certificate, .*: there is no private key$/,
   },
   {
     rule: 'TransactionHanging',
@@ -182,7 +183,8 @@ const TABLE: readonly Case[] = [
   {
     rule: 'TransactionHanging',
     view: withTransaction({ isEnding: true }),
-    summary: /has ended, but some of orders-0, .* lack its marker/,
+    summary:
+      /has ended, but its commit or abort marker is not yet written to all of its partitions \(orders-0, .*\)/,
     command: 'odradek transaction describe payments',
   },
   {
@@ -197,7 +199,7 @@ const TABLE: readonly Case[] = [
   {
     rule: 'ShareRecordsArchived',
     view: { archivedRecords: [{ group: 'mail', topic: 'orders', count: 3 }] },
-    summary: /^Share group mail gave up 3 records of orders, because they were delivered too often/,
+    summary: /^Share group mail gave up on 3 records of orders after too many failed deliveries/,
     command: 'odradek group describe mail',
   },
   {

@@ -26,9 +26,9 @@ test('an alert comes before the budget of the broker or of a partition is full, 
   assert.equal(withProducers(800, 1_000), '');
   assert.match(
     withProducers(801, 1_000),
-    /^ManyProducers: Broker 2 .* 801, and its budget is 1,000\. orders-0 .*$/,
+    /^ManyProducers: Broker 2 .* 801 producers, counting a producer once for each partition that it writes to, and the broker's limit is 1,000\. Partition orders-0 .*$/,
   );
-  assert.match(withProducers(170_000, 1_000_000), /^ManyProducers: .* 170,000 of 200,000/);
+  assert.match(withProducers(170_000, 1_000_000), /^ManyProducers: .* 170,000, with a limit of 200,000/);
   assert.match(withProducers(1_000, 1_000, true), /\nProducersRefused: Broker 2 refuses/);
 });
 
