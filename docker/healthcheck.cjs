@@ -1,7 +1,7 @@
 /* The image's health check: /health/ready, or an open port if the node has no HTTP listener. */
 const fs = require('node:fs');
 
-/** A node writes this file when it has started (src/cli/in_image.ts). */
+/** A node writes this file when it has started (src/cli/node/in_image.ts). */
 const HEALTH_FILE = '/dev/shm/odradek-health.json';
 
 function end(isHealthy, text) {

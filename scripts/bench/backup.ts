@@ -15,7 +15,7 @@ import { createTopic } from '../../harness/own_client.ts';
 import { type BackupStore, MANIFESTS, PACKS } from '../../src/backup/format/backup_store.ts';
 import { loadRestorePoint } from '../../src/backup/read/restore_point.ts';
 import { produceLoad } from '../../src/cli/bench/load.ts';
-import { withBackup } from '../../src/cli/open_backup.ts';
+import { withBackup } from '../../src/cli/connection/open_backup.ts';
 import { describeBackup } from '../../src/client/admin/backup.ts';
 import { alterConfigs } from '../../src/client/admin/configs.ts';
 import { ClusterClient } from '../../src/client/cluster_client.ts';

@@ -18,7 +18,7 @@ import { groupBy } from '../model/group_by.ts';
 import { asOffset, type Offset } from '../model/ids.ts';
 import { Deadline, withTimeout } from '../model/tasks/deadline.ts';
 import { chunksOf, mapLimited } from '../model/tasks/in_chunks.ts';
-import { lastArgument } from '../monitor/alerts/group_commands.ts';
+import { lastArgument } from '../monitor/alerts/rules/group_commands.ts';
 import { findMiss, type GroupMiss, isAbandoned, type Miss, placeOf } from '../monitor/missed_records.ts';
 
 /** The offset of a group in a partition. */

@@ -1,6 +1,6 @@
 import type { ClusterClient } from '../client/cluster_client.ts';
 import type { Failure } from '../model/failure.ts';
-import type { ClientSettings } from './client_settings.ts';
+import type { ClientSettings } from './connection/client_settings.ts';
 import type { Output } from './output/output.ts';
 import type { Progress } from './output/progress.ts';
 import type { Terminal } from './terminal.ts';

@@ -1,7 +1,7 @@
 import { declareServe } from './commands/serve.ts';
 import { emptyProgram } from './empty_program.ts';
+import { serve } from './node/serve.ts';
 import { type RunOptions, runProcess } from './run_process.ts';
-import { serve } from './serve.ts';
 
 /**
  * Runs `odradek serve` and ends the process. Nodes have a bundle of their own, in one file, because that starts faster.

@@ -33,7 +33,7 @@ export function buildProgram(session: Session): Command {
   const program = emptyProgram(session);
   // Command lines that begin with `serve` take a shorter way, through start_node.ts.
   declareServe(program, session, async options => {
-    const [{ tuneHeap }, { serve }] = await Promise.all([import('../io/heap.ts'), import('./serve.ts')]);
+    const [{ tuneHeap }, { serve }] = await Promise.all([import('../io/heap.ts'), import('./node/serve.ts')]);
     tuneHeap();
     return await serve(options);
   });

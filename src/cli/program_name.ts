@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { shellWord } from '../monitor/alerts/shell_word.ts';
+import { shellWord } from '../monitor/alerts/rules/shell_word.ts';
 
 /** The facts of the process that tell how the user has started the program. */
 interface ProgramCall {

@@ -6,15 +6,15 @@ import { NodeWeb } from '../io/node_web.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { LogFields, Logger } from '../model/ports.ts';
 import { LoginTokens } from '../security/oauth/login_tokens.ts';
-import type { ClientSettings } from './client_settings.ts';
 import type { CommandContext, ConnectOptions, Preview } from './command_context.ts';
-import { commandTimeouts } from './command_timeouts.ts';
+import type { ClientSettings } from './connection/client_settings.ts';
+import { commandTimeouts } from './connection/command_timeouts.ts';
+import { type ConnectionOptions, readClientSettings } from './connection/read_client_settings.ts';
 import { waitForBroker } from './habits/wait_for_broker.ts';
 import { Output, type OutputFormat } from './output/output.ts';
 import { painterFor } from './output/painter.ts';
 import { Progress } from './output/progress.ts';
 import { asCalled } from './program_name.ts';
-import { type ConnectionOptions, readClientSettings } from './read_client_settings.ts';
 import type { Terminal, TextStream } from './terminal.ts';
 
 export interface TerminalOptions extends ConnectionOptions {
@@ -86,7 +86,10 @@ export class TerminalContext implements CommandContext {
   async settings(): Promise<ClientSettings | Failure> {
     const { asNode } = this.#options;
     if (asNode !== undefined) {
-      return (await import('./node_login.ts')).nodeClientSettings(asNode, this.terminal.environment);
+      return (await import('./connection/node_login.ts')).nodeClientSettings(
+        asNode,
+        this.terminal.environment,
+      );
     }
     return await readClientSettings(this.#options, this.terminal.environment, text =>
       this.note(`odradek: ${text}`),

@@ -1,6 +1,6 @@
 import type { ReportedAlert } from '../monitor/alerts/alerting.ts';
-import { sentenceOf } from '../monitor/alerts/messages.ts';
-import { formatTime } from '../monitor/alerts/rfc3339.ts';
+import { sentenceOf } from '../monitor/alerts/delivery/messages.ts';
+import { formatTime } from '../monitor/alerts/delivery/rfc3339.ts';
 import type { Alert } from './api/alerts.ts';
 
 export function alertView(alert: ReportedAlert): Alert {

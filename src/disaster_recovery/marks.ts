@@ -2,7 +2,7 @@ import { readText, writeFileDurably } from '../log/files/durable_file.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { type Disk, DiskError } from '../model/ports.ts';
-import { metadataLogDirectory } from '../raft/partition_metadata_log.ts';
+import { metadataLogDirectory } from '../raft/replication/partition_metadata_log.ts';
 
 /* The files of a disaster recovery. `directory` is always the log directory that has the metadata. */
 

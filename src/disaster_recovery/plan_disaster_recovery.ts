@@ -14,7 +14,7 @@ import { countedProducerId, epochBeyond, metadataOffsetBeyond, producerIdBeyond 
 import { randomUuid, ZERO_UUID } from '../model/uuid.ts';
 import { compareOffsetAndEpoch } from '../raft/offset_and_epoch.ts';
 import { SUPPORTED_KRAFT_VERSIONS } from '../raft/quorum_settings.ts';
-import { VoterSet } from '../raft/voter_set.ts';
+import { VoterSet } from '../raft/voters/voter_set.ts';
 import {
   ALL_OPERATIONS,
   PATTERN_TYPES,

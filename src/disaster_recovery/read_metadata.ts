@@ -13,10 +13,10 @@ import { compareOffsetAndEpoch, type OffsetAndEpoch } from '../raft/offset_and_e
 import { inspectMetadata } from '../raft/repair/inspect_metadata.ts';
 import { readBytes } from '../raft/repair/install_copy.ts';
 import { fileOf, type MetadataRemains, repairedAlone } from '../raft/repair/metadata_copy.ts';
-import { batchValues, readSnapshot } from '../raft/snapshot_format.ts';
-import { BOOTSTRAP_SNAPSHOT, snapshotIdOf, snapshotName } from '../raft/snapshot_store.ts';
-import { VoterHistory } from '../raft/voter_history.ts';
-import type { VoterSet } from '../raft/voter_set.ts';
+import { batchValues, readSnapshot } from '../raft/snapshots/snapshot_format.ts';
+import { BOOTSTRAP_SNAPSHOT, snapshotIdOf, snapshotName } from '../raft/snapshots/snapshot_store.ts';
+import { VoterHistory } from '../raft/voters/voter_history.ts';
+import type { VoterSet } from '../raft/voters/voter_set.ts';
 import { RecordBatch } from '../records/record_batch.ts';
 import { filesOf, scanSegment, syncSegments } from './read_logs.ts';
 import type { MetadataCopy } from './survivor.ts';

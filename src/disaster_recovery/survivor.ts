@@ -7,7 +7,7 @@ import type { NodeId, PartitionIndex, Uuid } from '../model/ids.ts';
 import { VERSION } from '../model/version.ts';
 import type { OffsetAndEpoch } from '../raft/offset_and_epoch.ts';
 import type { ReplicaKey } from '../raft/replica_key.ts';
-import type { NamedEndpoint } from '../raft/voter_set.ts';
+import type { NamedEndpoint } from '../raft/voters/voter_set.ts';
 
 /** The facts about one stopped node from which a disaster recovery is planned. Plain data, which travels in files. */
 export interface Survivor {

@@ -1,8 +1,8 @@
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
-import { type AlertTransport, type MailRoute, NotTaken } from '../monitor/alerts/alert_transport.ts';
-import type { HttpMessage, MailMessage } from '../monitor/alerts/messages.ts';
-import { decoded, placeOf, withoutSecrets } from '../monitor/alerts/place.ts';
+import { type AlertTransport, type MailRoute, NotTaken } from '../monitor/alerts/delivery/alert_transport.ts';
+import type { HttpMessage, MailMessage } from '../monitor/alerts/delivery/messages.ts';
+import { decoded, placeOf, withoutSecrets } from '../monitor/alerts/delivery/place.ts';
 
 const TIMEOUT_MS = 10_000;
 /** A mail takes several exchanges, each with its own timeout. */

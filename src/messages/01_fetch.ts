@@ -21,7 +21,7 @@ import { OwnTag } from './own_tags.ts';
  * replica epochs since 15 (KIP-903).
  */
 
-/** Tells quorums with the same cluster id apart (raft/founding_mark.ts). */
+/** Tells quorums with the same cluster id apart (raft/formation/founding_mark.ts). */
 const FOUNDING_ID = { nullable: '12+', default: null, ignorable: true, tag: OwnTag.foundingId } as const;
 
 export const FetchRequest = message(

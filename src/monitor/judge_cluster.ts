@@ -9,7 +9,8 @@ import { Survival, toleratedFailures } from './survival.ts';
 
 /*
  * Decides whether a cluster is healthy, and why not. Three places put the result into words: `/api/v1/health`
- * (health.ts), the alert rules (alerts/cluster_rules.ts) and `odradek cluster health` (cli/health_verdict.ts).
+ * (health.ts), the alert rules (alerts/rules/cluster_rules.ts) and `odradek cluster health`
+ * (cli/cluster/health_verdict.ts).
  */
 
 /**

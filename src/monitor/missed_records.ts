@@ -1,7 +1,7 @@
 /* Whether a group misses records because its offset is outside the log. Alerts, commands and the console all ask here. */
 
 import { counted } from '../model/counted.ts';
-import { lastArgument } from './alerts/group_commands.ts';
+import { lastArgument } from './alerts/rules/group_commands.ts';
 
 export interface Miss {
   /**

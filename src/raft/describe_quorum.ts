@@ -2,10 +2,10 @@ import type { DescribeQuorumRequest, DescribeQuorumResponse } from '../messages/
 import { type ErrorCode, Errors, errorText } from '../model/error_codes.ts';
 import { ZERO_UUID } from '../model/uuid.ts';
 import type { MessageInput } from '../protocol/schema.ts';
-import type { ReplicaProgress } from './leader_state.ts';
 import { metadataPartitionOf, metadataTopics } from './metadata_partition.ts';
 import type { QuorumCore } from './quorum_core.ts';
 import { directoryIdOrZero } from './replica_key.ts';
+import type { ReplicaProgress } from './replication/leader_state.ts';
 
 type Response = MessageInput<typeof DescribeQuorumResponse>;
 

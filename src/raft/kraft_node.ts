@@ -15,42 +15,42 @@ import type { Disk, Timer } from '../model/ports.ts';
 import { ZERO_UUID } from '../model/uuid.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
 import type { MessageInput } from '../protocol/schema.ts';
-import { ClusterFormation } from './cluster_formation.ts';
 import { describeQuorum } from './describe_quorum.ts';
-import { ElectionStore } from './election_store.ts';
-import { Elections } from './elections.ts';
-import { EpochRequests } from './epoch_requests.ts';
-import { FetchLoop } from './fetch_loop.ts';
-import { FetchServer } from './fetch_server.ts';
-import { FoundingMark } from './founding_mark.ts';
-import { KraftUpgrade } from './kraft_upgrade.ts';
-import { ListenerFeed } from './listener_feed.ts';
-import type { MetadataLog } from './metadata_log.ts';
-import type { QuorumContext } from './metadata_partition.ts';
-import type { LeaderAndEpoch, MetadataQuorum, QuorumListener, SnapshotId } from './metadata_quorum.ts';
-import { OlderVoters, type VoterReleases } from './older_voters.ts';
-import { type CorePorts, QuorumCore } from './quorum_core.ts';
-import type { QuorumIdentity } from './quorum_identity.ts';
-import { QuorumLeadership } from './quorum_leadership.ts';
-import { type QuorumSettings, SUPPORTED_KRAFT_VERSIONS } from './quorum_settings.ts';
+import { ElectionStore } from './election/election_store.ts';
+import { Elections } from './election/elections.ts';
+import { EpochRequests } from './election/epoch_requests.ts';
 import {
   type ElectionState,
   leaderEndpointOf,
   QuorumState,
   type Role,
   type RoleState,
-} from './quorum_state.ts';
-import { RaftLog } from './raft_log.ts';
-import { ReadAhead } from './read_ahead.ts';
-import { ReplacementMark } from './replacement_mark.ts';
+} from './election/quorum_state.ts';
+import { ClusterFormation } from './formation/cluster_formation.ts';
+import { FoundingMark } from './formation/founding_mark.ts';
+import type { QuorumContext } from './metadata_partition.ts';
+import type { LeaderAndEpoch, MetadataQuorum, QuorumListener, SnapshotId } from './metadata_quorum.ts';
+import { type CorePorts, QuorumCore } from './quorum_core.ts';
+import type { QuorumIdentity } from './quorum_identity.ts';
+import { type QuorumSettings, SUPPORTED_KRAFT_VERSIONS } from './quorum_settings.ts';
 import type { ReplicaKey } from './replica_key.ts';
-import { SnapshotServer } from './snapshot_server.ts';
-import { SnapshotStore } from './snapshot_store.ts';
-import { SnapshotTaker } from './snapshot_taker.ts';
-import { VoterChanges } from './voter_changes.ts';
-import type { VoterHistory } from './voter_history.ts';
-import { type NamedEndpoint, VoterSet } from './voter_set.ts';
-import { VoterUpkeep } from './voter_upkeep.ts';
+import { FetchLoop } from './replication/fetch_loop.ts';
+import { FetchServer } from './replication/fetch_server.ts';
+import { ListenerFeed } from './replication/listener_feed.ts';
+import type { MetadataLog } from './replication/metadata_log.ts';
+import { QuorumLeadership } from './replication/quorum_leadership.ts';
+import { RaftLog } from './replication/raft_log.ts';
+import { ReadAhead } from './replication/read_ahead.ts';
+import { SnapshotServer } from './snapshots/snapshot_server.ts';
+import { SnapshotStore } from './snapshots/snapshot_store.ts';
+import { SnapshotTaker } from './snapshots/snapshot_taker.ts';
+import { KraftUpgrade } from './voters/kraft_upgrade.ts';
+import { OlderVoters, type VoterReleases } from './voters/older_voters.ts';
+import { ReplacementMark } from './voters/replacement_mark.ts';
+import { VoterChanges } from './voters/voter_changes.ts';
+import type { VoterHistory } from './voters/voter_history.ts';
+import { type NamedEndpoint, VoterSet } from './voters/voter_set.ts';
+import { VoterUpkeep } from './voters/voter_upkeep.ts';
 
 /** How often old snapshots and old parts of the log are deleted. */
 const CLEAN_INTERVAL_MS = 60_000;

@@ -1,6 +1,6 @@
 import type { NodeId } from '../model/ids.ts';
 import { METADATA_PARTITION, METADATA_TOPIC } from './quorum_settings.ts';
-import type { NamedEndpoint } from './voter_set.ts';
+import type { NamedEndpoint } from './voters/voter_set.ts';
 
 /* The quorum's requests and responses have a list of partitions, which always contains the metadata log's alone. */
 

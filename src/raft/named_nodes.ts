@@ -4,7 +4,7 @@ import type { Endpoint } from '../peers/peer_sender.ts';
 import { askProcess, type ProcessIdentity } from '../peers/who_answers.ts';
 import type { QuorumCore } from './quorum_core.ts';
 import { SUPPORTED_KRAFT_VERSIONS } from './quorum_settings.ts';
-import { type Voter, VoterSet } from './voter_set.ts';
+import { type Voter, VoterSet } from './voters/voter_set.ts';
 
 const ASK_INTERVAL_MS = 250;
 /** An answer is valid for this long. */

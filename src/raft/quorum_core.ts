@@ -12,15 +12,15 @@ import {
 import type { Clock, Logger, Random } from '../model/ports.ts';
 import { type Endpoint, endpointOfNode, type PeerSender } from '../peers/peer_sender.ts';
 import type { ProcessIdentity } from '../peers/who_answers.ts';
-import type { ElectionStore } from './election_store.ts';
-import type { FoundingMark } from './founding_mark.ts';
-import type { OlderVoters } from './older_voters.ts';
+import type { ElectionStore } from './election/election_store.ts';
+import type { QuorumState, RoleState } from './election/quorum_state.ts';
+import type { FoundingMark } from './formation/founding_mark.ts';
 import { type PeerPorts, PeerRequests } from './peer_requests.ts';
 import type { QuorumSettings } from './quorum_settings.ts';
-import type { QuorumState, RoleState } from './quorum_state.ts';
-import type { RaftLog } from './raft_log.ts';
 import { type ReplicaKey, replicaText } from './replica_key.ts';
-import type { NamedEndpoint, Voter, VoterSet } from './voter_set.ts';
+import type { RaftLog } from './replication/raft_log.ts';
+import type { OlderVoters } from './voters/older_voters.ts';
+import type { NamedEndpoint, Voter, VoterSet } from './voters/voter_set.ts';
 
 /** Refused requests are repeated many times a second. The same refusal is logged again after this time. */
 const REFUSAL_LOG_MS = 60_000;

@@ -1,4 +1,4 @@
-import type { MetadataRetention } from './raft_log.ts';
+import type { MetadataRetention } from './replication/raft_log.ts';
 
 /** The quorum's settings, by Kafka's names. Times are milliseconds. */
 export interface QuorumSettings {

@@ -1,4 +1,4 @@
-import { type AlertTransport, NotTaken } from '../monitor/alerts/alert_transport.ts';
+import { type AlertTransport, NotTaken } from '../monitor/alerts/delivery/alert_transport.ts';
 
 const refuse = async () =>
   new NotTaken('A simulated cluster, or one inside a test, sends no alerts', { isFinal: true });

@@ -6,7 +6,7 @@ import {
   filtersOf,
   parseOperation,
   parseResource,
-} from '../../src/cli/acl_words.ts';
+} from '../../src/cli/input/acl_words.ts';
 import { failed } from '../../src/model/failure.ts';
 import { aclText } from '../../src/security/acl/acl.ts';
 import { matchesFilter } from '../../src/security/acl/acl_filter.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readClientSecurity, withJavaNames } from '../../src/cli/client_security.ts';
+import { readClientSecurity, withJavaNames } from '../../src/cli/connection/client_security.ts';
 import { failed, orThrow } from '../../src/model/failure.ts';
 import { parsePropertiesFile } from '../../src/settings/properties_file.ts';
 

@@ -4,7 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { cliDocument } from '../../src/cli/cli_document.ts';
-import { findCandidates } from '../../src/cli/completion_words.ts';
+import { findCandidates } from '../../src/cli/input/completion_words.ts';
 import { buildProgram } from '../../src/cli/program.ts';
 import { processTerminal } from '../../src/cli/terminal.ts';
 import { run } from '../support/command_line.ts';

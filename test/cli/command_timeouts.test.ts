@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defaultClientSettings, takeClientSetting } from '../../src/cli/client_settings.ts';
-import { commandTimeouts } from '../../src/cli/command_timeouts.ts';
+import { defaultClientSettings, takeClientSetting } from '../../src/cli/connection/client_settings.ts';
+import { commandTimeouts } from '../../src/cli/connection/command_timeouts.ts';
 import { hintFor } from '../../src/cli/error_hints.ts';
 import type { ClusterClient } from '../../src/client/cluster_client.ts';
 import { Producer } from '../../src/client/producer/producer.ts';

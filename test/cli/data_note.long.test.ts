@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { DataNote, mountPointOf, stateFolder } from '../../src/cli/data_note.ts';
+import { DataNote, mountPointOf, stateFolder } from '../../src/cli/node/data_note.ts';
 import { Workplace } from '../support/node_process.ts';
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-note-'));

@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { painterFor } from '../../src/cli/output/painter.ts';
 import { Progress } from '../../src/cli/output/progress.ts';
 import { printable } from '../../src/model/printable.ts';
-import { shellWord } from '../../src/monitor/alerts/shell_word.ts';
+import { shellWord } from '../../src/monitor/alerts/rules/shell_word.ts';
 import { type CommandOptions, run } from '../support/command_line.ts';
 import { RealBroker } from '../support/real_broker.ts';
 

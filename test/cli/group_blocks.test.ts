@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { GroupWithLag } from '../../src/cli/group_with_lag.ts';
+import type { GroupWithLag } from '../../src/cli/cluster/group_with_lag.ts';
 import type { Block } from '../../src/cli/output/blocks.ts';
 import { groupBlocks } from '../../src/cli/output/group_blocks.ts';
 import { painterFor } from '../../src/cli/output/painter.ts';

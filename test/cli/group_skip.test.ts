@@ -17,7 +17,7 @@ import { ConsumerGroupHeartbeat } from '../../src/messages/68_consumer_group_hea
 import { ShareGroupHeartbeat } from '../../src/messages/76_share_group_heartbeat.ts';
 import { type Failure, failed } from '../../src/model/failure.ts';
 import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
-import { skipCommand } from '../../src/monitor/alerts/group_commands.ts';
+import { skipCommand } from '../../src/monitor/alerts/rules/group_commands.ts';
 import { CompressionType } from '../../src/records/record_batch.ts';
 import { type CommandOptions, run } from '../support/command_line.ts';
 import { RealBroker, realPorts } from '../support/real_broker.ts';

@@ -5,7 +5,7 @@ import net from 'node:net';
 import path from 'node:path';
 import { pipeline } from 'node:stream';
 import { after, before, test } from 'node:test';
-import { readClientSecurity } from '../../src/cli/client_security.ts';
+import { readClientSecurity } from '../../src/cli/connection/client_security.ts';
 import { failed } from '../../src/model/failure.ts';
 import { run } from '../support/command_line.ts';
 import { RealBroker } from '../support/real_broker.ts';

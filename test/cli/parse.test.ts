@@ -8,7 +8,7 @@ import {
   parsePosition,
   parseRate,
   parseTime,
-} from '../../src/cli/parse.ts';
+} from '../../src/cli/input/parse.ts';
 
 const NOW_MS = 1_700_000_000_000;
 

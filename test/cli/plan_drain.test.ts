@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { planLeaders, planRemoval } from '../../src/cli/plan_drain.ts';
+import { planLeaders, planRemoval } from '../../src/cli/moves/plan_drain.ts';
 import type { TopicMetadata } from '../../src/client/cluster_metadata.ts';
 
 /** A topic with one partition, whose first replica leads. */

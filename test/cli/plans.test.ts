@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type HealthFacts, judgeHealth } from '../../src/cli/health_verdict.ts';
+import { type HealthFacts, judgeHealth } from '../../src/cli/cluster/health_verdict.ts';
 import { planMoves } from '../../src/controller/healing/plan_moves.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
 

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { readConfiguration } from '../../src/cli/read_configuration.ts';
+import { readConfiguration } from '../../src/cli/node/read_configuration.ts';
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-'));
 after(() => fs.rmSync(folder, { recursive: true }));

@@ -4,7 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
 import { type TestContext, test } from 'node:test';
-import { readClientSettings } from '../../src/cli/read_client_settings.ts';
+import { readClientSettings } from '../../src/cli/connection/read_client_settings.ts';
 import { sourceSecurity } from '../../src/mirror/source/source_security.ts';
 import { orThrow } from '../../src/model/failure.ts';
 import { MskMock } from '../mirror/msk_mock.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { whoLeadsNow } from '../../src/cli/who_leads_now.ts';
+import { whoLeadsNow } from '../../src/cli/node/who_leads_now.ts';
 
 const GONE = { brokers: [3], why: 'its process is gone', newLeaders: 0, leaderless: 0 };
 

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Kafka, logLevel } from 'kafkajs';
 import type { Configs } from '../../src/console/api/common.ts';
-import { decodeMemory } from '../../src/monitor/alerts/stored_state.ts';
+import { decodeMemory } from '../../src/monitor/alerts/state/stored_state.ts';
 import { HookServer } from '../support/hook_server.ts';
 import { MonitoredNode } from '../support/monitored_node.ts';
 import { until } from '../support/until.ts';

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { globSync } from '../../scripts/files.ts';
-import { CLUSTER_RULES } from '../../src/monitor/alerts/cluster_rules.ts';
-import { NODE_RULES } from '../../src/monitor/alerts/node_rules.ts';
-import { PROBE_RULES } from '../../src/monitor/alerts/probe_rules.ts';
+import { CLUSTER_RULES } from '../../src/monitor/alerts/rules/cluster_rules.ts';
+import { NODE_RULES } from '../../src/monitor/alerts/rules/node_rules.ts';
+import { PROBE_RULES } from '../../src/monitor/alerts/rules/probe_rules.ts';
 
 test('the runbook has exactly one entry for each alert', () => {
   const entries = globSync('docs/runbook', '.md').flatMap(page =>

@@ -10,7 +10,7 @@ import { Errors } from '../../src/model/error_codes.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
 import { asOffset, asProducerEpoch, asProducerId, asUuid } from '../../src/model/ids.ts';
 import { ZERO_UUID } from '../../src/model/uuid.ts';
-import { parseSilence } from '../../src/monitor/alerts/silences.ts';
+import { parseSilence } from '../../src/monitor/alerts/delivery/silences.ts';
 import fc from '../support/properties.ts';
 import { settle, TestConsumer } from './consumer_member.ts';
 import { GROUP, GroupWorld, TOPIC_ID } from './group_world.ts';

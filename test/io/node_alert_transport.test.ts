@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import net from 'node:net';
 import { after, before, beforeEach, test } from 'node:test';
 import { NodeAlertTransport } from '../../src/io/node_alert_transport.ts';
-import { NotTaken } from '../../src/monitor/alerts/alert_transport.ts';
+import { NotTaken } from '../../src/monitor/alerts/delivery/alert_transport.ts';
 import { HookServer } from '../support/hook_server.ts';
 
 const transport = new NodeAlertTransport();

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import { readClientSettings } from '../../src/cli/read_client_settings.ts';
+import { readClientSettings } from '../../src/cli/connection/read_client_settings.ts';
 import { ALL_ACLS, createAcls, deleteAcls, listAcls } from '../../src/client/admin/acls.ts';
 import { describeConfigs } from '../../src/client/admin/configs.ts';
 import { setPassword } from '../../src/client/admin/users.ts';

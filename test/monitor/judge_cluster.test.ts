@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeHealth } from '../../src/cli/health_verdict.ts';
+import { judgeHealth } from '../../src/cli/cluster/health_verdict.ts';
 import type { Clock } from '../../src/model/ports.ts';
-import { CLUSTER_RULES } from '../../src/monitor/alerts/cluster_rules.ts';
-import { findingsOf } from '../../src/monitor/alerts/rule.ts';
+import { CLUSTER_RULES } from '../../src/monitor/alerts/rules/cluster_rules.ts';
+import { findingsOf } from '../../src/monitor/alerts/rules/rule.ts';
 import { clusterHealth } from '../../src/monitor/health.ts';
 import { imageState } from '../../src/monitor/image_state.ts';
 import { type HealthStatus, judgeCluster, judgeWithRests } from '../../src/monitor/judge_cluster.ts';

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { asLeaderEpoch, asOffset } from '../../src/model/ids.ts';
 import { MAX_TRACKED_OBSERVERS } from '../../src/model/limits.ts';
-import { LeaderState } from '../../src/raft/leader_state.ts';
 import { replicaKey } from '../../src/raft/replica_key.ts';
-import { VoterSet } from '../../src/raft/voter_set.ts';
+import { LeaderState } from '../../src/raft/replication/leader_state.ts';
+import { VoterSet } from '../../src/raft/voters/voter_set.ts';
 
 const set = (...ids: number[]) =>
   new VoterSet(

@@ -4,9 +4,9 @@ import { Fetch, type FetchResponse } from '../../src/messages/01_fetch.ts';
 import { type Failure, failed } from '../../src/model/failure.ts';
 import { asOffset } from '../../src/model/ids.ts';
 import type { MessageOf } from '../../src/protocol/schema.ts';
-import { ListenerFeed } from '../../src/raft/listener_feed.ts';
-import { metadataBatches } from '../../src/raft/metadata_batches.ts';
 import type { QuorumCore } from '../../src/raft/quorum_core.ts';
+import { ListenerFeed } from '../../src/raft/replication/listener_feed.ts';
+import { metadataBatches } from '../../src/raft/replication/metadata_batches.ts';
 import { BareQuorum } from '../support/bare_quorum.ts';
 import { QuorumRecorder } from '../support/quorum_parts.ts';
 

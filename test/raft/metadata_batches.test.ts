@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Errors } from '../../src/model/error_codes.ts';
-import { metadataBatches } from '../../src/raft/metadata_batches.ts';
+import { metadataBatches } from '../../src/raft/replication/metadata_batches.ts';
 import { batchOf, ok, refused } from '../support/log_world.ts';
 
 test('the failure for a damaged metadata log says what to do', () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { asLeaderEpoch, asNodeId, asOffset } from '../../src/model/ids.ts';
-import { type ElectionState, QuorumState, type Role } from '../../src/raft/quorum_state.ts';
+import { type ElectionState, QuorumState, type Role } from '../../src/raft/election/quorum_state.ts';
 import { type ReplicaKey, replicaKey } from '../../src/raft/replica_key.ts';
-import { VoterSet } from '../../src/raft/voter_set.ts';
+import { VoterSet } from '../../src/raft/voters/voter_set.ts';
 
 const SELF = replicaKey(1);
 const TIMEOUTS = { electionTimeoutMs: 1_000, fetchTimeoutMs: 2_000 };

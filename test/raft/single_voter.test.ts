@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { failed } from '../../src/model/failure.ts';
 import { asLeaderEpoch, asUuid, type Offset } from '../../src/model/ids.ts';
-import { readBootstrapCheckpoint } from '../../src/raft/bootstrap_checkpoint.ts';
-import { metadataLogDirectory } from '../../src/raft/partition_metadata_log.ts';
+import { readBootstrapCheckpoint } from '../../src/raft/formation/bootstrap_checkpoint.ts';
+import { metadataLogDirectory } from '../../src/raft/replication/partition_metadata_log.ts';
 import { DATA_DIRECTORY, type QuorumRecorder } from '../support/quorum_parts.ts';
 import { SingleVoter } from '../support/single_voter.ts';
 

@@ -3,18 +3,18 @@ import { test } from 'node:test';
 import { writeFile } from '../../src/log/files/durable_file.ts';
 import { type Failure, failed, orThrow } from '../../src/model/failure.ts';
 import { asLeaderEpoch, asNodeId, asOffset } from '../../src/model/ids.ts';
-import { ElectionStore } from '../../src/raft/election_store.ts';
-import type { ElectionState } from '../../src/raft/quorum_state.ts';
+import { ElectionStore } from '../../src/raft/election/election_store.ts';
+import type { ElectionState } from '../../src/raft/election/quorum_state.ts';
 import { replicaKey } from '../../src/raft/replica_key.ts';
 import {
   type BatchFile,
   readSnapshot,
   readSnapshotValues,
   snapshotBatches,
-} from '../../src/raft/snapshot_format.ts';
-import { SnapshotStore, snapshotName } from '../../src/raft/snapshot_store.ts';
-import { VoterHistory } from '../../src/raft/voter_history.ts';
-import { VoterSet } from '../../src/raft/voter_set.ts';
+} from '../../src/raft/snapshots/snapshot_format.ts';
+import { SnapshotStore, snapshotName } from '../../src/raft/snapshots/snapshot_store.ts';
+import { VoterHistory } from '../../src/raft/voters/voter_history.ts';
+import { VoterSet } from '../../src/raft/voters/voter_set.ts';
 import { buildControlBatch } from '../../src/records/control_records.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';

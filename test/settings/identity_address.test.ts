@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readClientSecurity } from '../../src/cli/client_security.ts';
+import { readClientSecurity } from '../../src/cli/connection/client_security.ts';
 import { failed } from '../../src/model/failure.ts';
 import { checkBrokerChange } from '../../src/settings/check_changes.ts';
 import { loadConfiguration } from '../../src/settings/configuration.ts';

@@ -1,5 +1,5 @@
 import { asNodeId } from '../../src/model/ids.ts';
-import type { ClusterAlertView } from '../../src/monitor/alerts/cluster_rules.ts';
+import type { ClusterAlertView } from '../../src/monitor/alerts/rules/cluster_rules.ts';
 import type { ClusterView } from '../../src/monitor/image_state.ts';
 import { ImageBuilder } from './image_builder.ts';
 

@@ -5,14 +5,14 @@ import type { LogServices } from '../../src/log/log_types.ts';
 import { TailCache } from '../../src/log/segments/tail_cache.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asOffset } from '../../src/model/ids.ts';
-import type { MetadataLog } from '../../src/raft/metadata_log.ts';
 import type {
   CommittedBatch,
   LeaderAndEpoch,
   QuorumListener,
   SnapshotId,
 } from '../../src/raft/metadata_quorum.ts';
-import { PartitionMetadataLog } from '../../src/raft/partition_metadata_log.ts';
+import type { MetadataLog } from '../../src/raft/replication/metadata_log.ts';
+import { PartitionMetadataLog } from '../../src/raft/replication/partition_metadata_log.ts';
 
 /* The log and the state of a quorum node that runs without a broker or controller. */
 

@@ -4,8 +4,8 @@ import { alterConfigs } from '../../src/client/admin/configs.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { TransactionalProducer } from '../../src/client/transaction/transactional_producer.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
-import { findingsOf } from '../../src/monitor/alerts/rule.ts';
-import { TIER_RULES, tierView } from '../../src/monitor/alerts/tier_rules.ts';
+import { findingsOf } from '../../src/monitor/alerts/rules/rule.ts';
+import { TIER_RULES, tierView } from '../../src/monitor/alerts/rules/tier_rules.ts';
 import { numbered, ok, TrashWorld } from '../trash/trash_world.ts';
 import { ORDERS, TIERED, TierWorld } from './tier_world.ts';
 

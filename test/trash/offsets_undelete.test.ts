@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { undeleteOffsets } from '../../src/cli/undelete_offsets.ts';
+import { undeleteOffsets } from '../../src/cli/cluster/undelete_offsets.ts';
 import { deleteGroups } from '../../src/client/admin/groups.ts';
 import { purgeItem } from '../../src/client/admin/trash.ts';
 import { commitOffsets, fetchOffsets } from '../../src/client/group/group_offsets.ts';
@@ -10,7 +10,7 @@ import { ConsumerGroupHeartbeat } from '../../src/messages/68_consumer_group_hea
 import { Errors } from '../../src/model/error_codes.ts';
 import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
 import { GROUP_OFFSETS_TOPIC, UNDELETED_OFFSETS_TOPIC } from '../../src/model/topic_name.ts';
-import { findDeletedOffsets } from '../../src/monitor/alerts/deleted_offsets.ts';
+import { findDeletedOffsets } from '../../src/monitor/alerts/groups/deleted_offsets.ts';
 import { EVENT_WINDOW_MS } from '../../src/monitor/recent_events.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { ok, TrashWorld } from './trash_world.ts';

@@ -7,7 +7,7 @@ import { type Failure, failed } from '../../model/failure.ts';
 import type { Uuid } from '../../model/ids.ts';
 import type { Clock, Disk, Logger, Random } from '../../model/ports.ts';
 import type { PeerSender } from '../../peers/peer_sender.ts';
-import { readBootstrapCheckpoint } from '../../raft/bootstrap_checkpoint.ts';
+import { readBootstrapCheckpoint } from '../../raft/formation/bootstrap_checkpoint.ts';
 import type { KraftNode } from '../../raft/kraft_node.ts';
 import type { DynamicSettings } from '../../settings/dynamic_settings.ts';
 import type { RivalWatch } from '../membership/rival_watch.ts';

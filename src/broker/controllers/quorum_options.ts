@@ -4,10 +4,10 @@ import { failed } from '../../model/failure.ts';
 import type { Clock, Disk, Logger, Random } from '../../model/ports.ts';
 import type { PeerSender } from '../../peers/peer_sender.ts';
 import type { KraftNodeOptions } from '../../raft/kraft_node.ts';
-import type { MetadataLogOwner } from '../../raft/partition_metadata_log.ts';
-import { metadataLogDirectory, PartitionMetadataLog } from '../../raft/partition_metadata_log.ts';
 import type { QuorumIdentity } from '../../raft/quorum_identity.ts';
 import type { QuorumSettings } from '../../raft/quorum_settings.ts';
+import type { MetadataLogOwner } from '../../raft/replication/partition_metadata_log.ts';
+import { metadataLogDirectory, PartitionMetadataLog } from '../../raft/replication/partition_metadata_log.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 
 interface QuorumParts {

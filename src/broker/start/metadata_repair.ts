@@ -1,7 +1,7 @@
 import type { Failure } from '../../model/failure.ts';
 import type { Endpoint } from '../../peers/peer_sender.ts';
-import { metadataLogDirectory } from '../../raft/partition_metadata_log.ts';
 import { repairMetadata } from '../../raft/repair/repair_metadata.ts';
+import { metadataLogDirectory } from '../../raft/replication/partition_metadata_log.ts';
 import { ServedListeners } from '../connections/served_listeners.ts';
 import { repairDispatcher } from '../requests/repair_dispatcher.ts';
 import type { NodeNetwork } from './network.ts';

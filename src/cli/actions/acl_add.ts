@@ -1,6 +1,6 @@
 import { createAcls } from '../../client/admin/acls.ts';
 import { failed } from '../../model/failure.ts';
-import { type AclOptions, aclsOf } from '../acl_words.ts';
+import { type AclOptions, aclsOf } from '../input/acl_words.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes } from './report_outcomes.ts';
 

@@ -7,8 +7,8 @@ import { AclIndex } from '../../security/acl/acl_index.ts';
 import { StandardAuthorizer } from '../../security/acl/standard_authorizer.ts';
 import { NO_AUDIT } from '../../security/audit.ts';
 import { ALLOW_ALL, type Authorizer, explanationText } from '../../security/authorizer.ts';
-import { parseOperation, parsePrincipal, parseResource } from '../acl_words.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
+import { parseOperation, parsePrincipal, parseResource } from '../input/acl_words.ts';
 import { facts } from '../output/blocks.ts';
 import type { Action } from '../run_action.ts';
 

@@ -3,7 +3,7 @@ import type { ClusterClient } from '../../client/cluster_client.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { type Acl, aclText, namedAcl } from '../../security/acl/acl.ts';
 import type { AclFilter } from '../../security/acl/acl_filter.ts';
-import { type AclFilterOptions, filtersOf } from '../acl_words.ts';
+import { type AclFilterOptions, filtersOf } from '../input/acl_words.ts';
 import { aclTable } from '../output/acl_table.ts';
 import type { Action } from '../run_action.ts';
 

@@ -1,7 +1,7 @@
 import type { Alert, Alerts } from '../../console/api/alerts.ts';
 import { foldEffects } from '../../console/folded_alerts.ts';
 import { failed } from '../../model/failure.ts';
-import { askNodes, type HttpOptions, httpNodes } from '../alert_api.ts';
+import { askNodes, type HttpOptions, httpNodes } from '../connection/alert_api.ts';
 import { table, titled } from '../output/blocks.ts';
 import type { Painter } from '../output/painter.ts';
 import { asCalled } from '../program_name.ts';

@@ -1,6 +1,6 @@
 import type { AlertRules } from '../../console/api/alerts.ts';
 import { failed } from '../../model/failure.ts';
-import { askNodes, type HttpOptions, httpNodes } from '../alert_api.ts';
+import { askNodes, type HttpOptions, httpNodes } from '../connection/alert_api.ts';
 import { table, text, titled } from '../output/blocks.ts';
 import type { Action } from '../run_action.ts';
 

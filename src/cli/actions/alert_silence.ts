@@ -1,11 +1,11 @@
 import os from 'node:os';
 import type { Silence } from '../../console/api/alerts.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { askNode, askNodes, type HttpNode, type HttpOptions, httpNodes } from '../alert_api.ts';
 import type { CommandContext } from '../command_context.ts';
+import { askNode, askNodes, type HttpNode, type HttpOptions, httpNodes } from '../connection/alert_api.ts';
 import { Misuse } from '../exit_codes.ts';
+import { parseLength } from '../input/parse.ts';
 import { table } from '../output/blocks.ts';
-import { parseLength } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 
 interface Options extends HttpOptions {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Sink } from '../../console/api/alerts.ts';
 import { failed } from '../../model/failure.ts';
-import { askNode, type HttpOptions, httpNodes } from '../alert_api.ts';
+import { askNode, type HttpOptions, httpNodes } from '../connection/alert_api.ts';
 import { ExitCode } from '../exit_codes.ts';
 import { table } from '../output/blocks.ts';
 import type { Action } from '../run_action.ts';

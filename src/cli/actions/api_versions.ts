@@ -3,8 +3,8 @@ import { API_BY_KEY } from '../../messages/apis.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asNodeId } from '../../model/ids.ts';
 import { parseVersions } from '../../protocol/versions.ts';
+import { parseCount } from '../input/parse.ts';
 import { table } from '../output/blocks.ts';
-import { parseCount } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 
 export const apiVersions: Action<[], { readonly broker?: string }> = async (context, _args, { broker }) => {

@@ -14,14 +14,14 @@ import { counted } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { topicNameProblem } from '../../model/topic_name.ts';
+import { noteMissesIn } from '../cluster/miss_notes.ts';
 import type { CommandContext } from '../command_context.ts';
+import { withBackup } from '../connection/open_backup.ts';
 import { HintedFailure } from '../error_hints.ts';
 import { Misuse } from '../exit_codes.ts';
-import { noteMissesIn } from '../miss_notes.ts';
-import { withBackup } from '../open_backup.ts';
+import { parseCount, parsePairs, parseTime } from '../input/parse.ts';
 import { facts, table, text } from '../output/blocks.ts';
 import { formatRate, formatSize, formatTime } from '../output/units.ts';
-import { parseCount, parsePairs, parseTime } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 
 interface Options {

@@ -6,11 +6,11 @@ import { verifyPoint } from '../../backup/read/verify_point.ts';
 import { counted, listed } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { CommandContext } from '../command_context.ts';
+import { withBackup } from '../connection/open_backup.ts';
 import { ExitCode } from '../exit_codes.ts';
-import { withBackup } from '../open_backup.ts';
+import { parseTime } from '../input/parse.ts';
 import { text } from '../output/blocks.ts';
 import { formatSize, formatTime } from '../output/units.ts';
-import { parseTime } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 
 interface Options {

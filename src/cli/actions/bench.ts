@@ -3,11 +3,11 @@ import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { ProducerOptions } from '../../client/producer/producer_options.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { consumeLoad, endToEndLoad, type LoadOptions, type LoadResult, produceLoad } from '../bench/load.ts';
-import { takeClientSetting } from '../client_settings.ts';
 import type { CommandContext } from '../command_context.ts';
+import { takeClientSetting } from '../connection/client_settings.ts';
+import { parseCount } from '../input/parse.ts';
 import { table } from '../output/blocks.ts';
 import { formatCount } from '../output/units.ts';
-import { parseCount } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 
 interface Options {

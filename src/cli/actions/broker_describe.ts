@@ -3,10 +3,10 @@ import { describeConfigs } from '../../client/admin/configs.ts';
 import { ERROR_NAMES, Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { asNodeId } from '../../model/ids.ts';
-import { allTopics } from '../find_topics.ts';
+import { allTopics } from '../cluster/find_topics.ts';
+import { parseCount } from '../input/parse.ts';
 import { facts, table, titled } from '../output/blocks.ts';
 import { formatSize } from '../output/units.ts';
-import { parseCount } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 
 export const brokerDescribe: Action<[id: string], object> = async (context, [id]) => {

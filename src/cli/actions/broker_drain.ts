@@ -4,16 +4,16 @@ import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import { allTopics } from '../cluster/find_topics.ts';
+import { warnOfRefusals } from '../cluster/min_in_sync.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
-import { allTopics } from '../find_topics.ts';
-import { underLimit } from '../limited_moves.ts';
-import { warnOfRefusals } from '../min_in_sync.ts';
+import { parseCount, parseRate } from '../input/parse.ts';
+import { underLimit } from '../moves/limited_moves.ts';
+import { type DrainStep, planLeaders, planRemoval } from '../moves/plan_drain.ts';
+import { waitForMoves } from '../moves/wait_for_moves.ts';
 import { table, text } from '../output/blocks.ts';
-import { parseCount, parseRate } from '../parse.ts';
-import { type DrainStep, planLeaders, planRemoval } from '../plan_drain.ts';
 import type { Action } from '../run_action.ts';
-import { waitForMoves } from '../wait_for_moves.ts';
 
 interface Options {
   readonly replicas?: boolean;

@@ -1,7 +1,7 @@
 import { describeCluster, describeLogDirs } from '../../client/admin/cluster.ts';
 import { failed } from '../../model/failure.ts';
 import { asNodeId } from '../../model/ids.ts';
-import { allTopics } from '../find_topics.ts';
+import { allTopics } from '../cluster/find_topics.ts';
 import { table } from '../output/blocks.ts';
 import { formatSize } from '../output/units.ts';
 import type { Action } from '../run_action.ts';

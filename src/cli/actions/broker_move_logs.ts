@@ -9,11 +9,11 @@ import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asNodeId, asPartitionIndex } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
+import { partitionsOf } from '../cluster/find_topics.ts';
 import { Misuse } from '../exit_codes.ts';
-import { partitionsOf } from '../find_topics.ts';
+import { parseCount } from '../input/parse.ts';
 import { table, text } from '../output/blocks.ts';
 import { formatSize } from '../output/units.ts';
-import { parseCount } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes } from './report_outcomes.ts';
 

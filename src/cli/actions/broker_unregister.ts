@@ -1,7 +1,7 @@
 import { removeBroker } from '../../client/admin/remove_nodes.ts';
 import { failed } from '../../model/failure.ts';
+import { parseCount } from '../input/parse.ts';
 import { text } from '../output/blocks.ts';
-import { parseCount } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 
 export const brokerUnregister: Action<[id: string], { readonly execute?: boolean }> = async (

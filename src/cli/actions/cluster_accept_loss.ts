@@ -3,9 +3,9 @@ import { acceptLoss, listLosses } from '../../client/admin/losses.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
 import { failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
+import { partitionsOf } from '../cluster/find_topics.ts';
+import { noteMissesIn } from '../cluster/miss_notes.ts';
 import { Misuse } from '../exit_codes.ts';
-import { partitionsOf } from '../find_topics.ts';
-import { noteMissesIn } from '../miss_notes.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes, reportProposal } from './report_outcomes.ts';
 

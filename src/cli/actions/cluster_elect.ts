@@ -6,10 +6,10 @@ import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { NO_NODE } from '../../model/ids.ts';
+import { allTopics, partitionsOf } from '../cluster/find_topics.ts';
+import { noteMisses } from '../cluster/miss_notes.ts';
 import type { CommandContext } from '../command_context.ts';
 import { Misuse } from '../exit_codes.ts';
-import { allTopics, partitionsOf } from '../find_topics.ts';
-import { noteMisses } from '../miss_notes.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes, reportProposal } from './report_outcomes.ts';
 

@@ -5,11 +5,11 @@ import { firstSentence } from '../../model/first_sentence.ts';
 import { survivalText } from '../../model/survival_text.ts';
 import { wait } from '../../model/wait.ts';
 import { partitionHealth } from '../../monitor/partition_health.ts';
+import { type Health, type HealthFacts, judgeHealth } from '../cluster/health_verdict.ts';
+import { readHealthFacts } from '../cluster/read_health.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
-import { type Health, type HealthFacts, judgeHealth } from '../health_verdict.ts';
 import { facts as factsBlock, text } from '../output/blocks.ts';
-import { readHealthFacts } from '../read_health.ts';
 import type { Action } from '../run_action.ts';
 
 interface Options {

@@ -8,17 +8,17 @@ import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
+import { findTopics, partitionsOf } from '../cluster/find_topics.ts';
+import { warnOfRefusals } from '../cluster/min_in_sync.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
-import { findTopics, partitionsOf } from '../find_topics.ts';
-import { readPartitionList } from '../input_files.ts';
-import { limitText, underLimit } from '../limited_moves.ts';
-import { warnOfRefusals } from '../min_in_sync.ts';
+import { readPartitionList } from '../input/input_files.ts';
+import { parseCount, parseRate } from '../input/parse.ts';
+import { limitText, underLimit } from '../moves/limited_moves.ts';
+import { waitForMoves } from '../moves/wait_for_moves.ts';
 import { table, text } from '../output/blocks.ts';
 import { formatRate } from '../output/units.ts';
-import { parseCount, parseRate } from '../parse.ts';
 import type { Action } from '../run_action.ts';
-import { waitForMoves } from '../wait_for_moves.ts';
 import { reportOutcomes, reportProposal } from './report_outcomes.ts';
 
 interface Options {

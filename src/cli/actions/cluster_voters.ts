@@ -1,8 +1,8 @@
 import { addController } from '../../client/admin/add_controller.ts';
 import { removeController } from '../../client/admin/remove_nodes.ts';
 import { failed } from '../../model/failure.ts';
+import { parseCount } from '../input/parse.ts';
 import { text } from '../output/blocks.ts';
-import { parseCount } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 
 type VoterAction = Action<[id: string], { readonly execute?: boolean }>;

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { listGroups } from '../../client/admin/groups.ts';
 import { failed } from '../../model/failure.ts';
+import { allTopics } from '../cluster/find_topics.ts';
 import type { CommandContext } from '../command_context.ts';
-import { findCandidates } from '../completion_words.ts';
 import { Misuse } from '../exit_codes.ts';
-import { allTopics } from '../find_topics.ts';
+import { findCandidates } from '../input/completion_words.ts';
 import type { Action } from '../run_action.ts';
 
 /** Time for which completion waits for the names of topics or groups. */

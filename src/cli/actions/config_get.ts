@@ -1,7 +1,7 @@
 import { type ConfigEntry, describeConfigs } from '../../client/admin/configs.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import { parseEntity } from '../config_entity.ts';
+import { parseEntity } from '../input/config_entity.ts';
 import { type Column, table } from '../output/blocks.ts';
 import type { Action } from '../run_action.ts';
 

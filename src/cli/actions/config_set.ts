@@ -2,13 +2,13 @@ import { previewDeletions, previewRetentionMisses } from '../../admin/deletion_p
 import { alterConfigs, type ConfigChange } from '../../client/admin/configs.ts';
 import { counted } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { countExpiring, noteDeletions } from '../cluster/deletion_notes.ts';
+import { noteMisses } from '../cluster/miss_notes.ts';
 import type { CommandContext } from '../command_context.ts';
-import { parseEntity } from '../config_entity.ts';
-import { countExpiring, noteDeletions } from '../deletion_notes.ts';
 import { Misuse } from '../exit_codes.ts';
-import { noteMisses } from '../miss_notes.ts';
+import { parseEntity } from '../input/config_entity.ts';
+import { parsePairs } from '../input/parse.ts';
 import { table } from '../output/blocks.ts';
-import { parsePairs } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 
 interface SetOptions {

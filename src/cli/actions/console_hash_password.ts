@@ -2,7 +2,7 @@ import { hashPassword } from '../../admin/password_hash.ts';
 import { failed } from '../../model/failure.ts';
 import { consoleUsers } from '../../settings/console_users.ts';
 import { Misuse } from '../exit_codes.ts';
-import { readPassword } from '../read_password.ts';
+import { readPassword } from '../input/read_password.ts';
 import type { Action } from '../run_action.ts';
 
 const MIN_CHARACTERS = 8;

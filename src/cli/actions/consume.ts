@@ -7,17 +7,17 @@ import { ShareConsumer } from '../../client/share/share_consumer.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
-import type { ClientSettings } from '../client_settings.ts';
+import { choosePartitions, findTopics } from '../cluster/find_topics.ts';
+import { findBounds, type PartitionBounds, resolvePosition } from '../cluster/resolve_positions.ts';
 import type { CommandContext } from '../command_context.ts';
+import type { ClientSettings } from '../connection/client_settings.ts';
 import { Misuse } from '../exit_codes.ts';
-import { choosePartitions, findTopics } from '../find_topics.ts';
-import { parseCount, parsePosition } from '../parse.ts';
+import { parseCount, parsePosition } from '../input/parse.ts';
 import { messageFormatter } from '../records/message_formatter.ts';
 import type { RecordDecoder } from '../records/record_decoder.ts';
 import { parseFilter } from '../records/record_filter.ts';
 import { parseRecordFormat, type RecordFormat } from '../records/record_format.ts';
 import { recordData } from '../records/record_text.ts';
-import { findBounds, type PartitionBounds, resolvePosition } from '../resolve_positions.ts';
 import type { Action } from '../run_action.ts';
 
 interface Options {

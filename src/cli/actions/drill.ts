@@ -10,6 +10,7 @@ import { NodeRandom } from '../../io/node_random.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { CommandContext } from '../command_context.ts';
+import type { ConnectionOptions } from '../connection/read_client_settings.ts';
 import { showVerdict, stepPrinter } from '../drill/drill_report.ts';
 import { DrillRun } from '../drill/drill_run.ts';
 import { runFaults } from '../drill/fault_steps.ts';
@@ -18,8 +19,7 @@ import { readLayout } from '../drill/read_layout.ts';
 import { judgeSingleLosses } from '../drill/single_losses.ts';
 import { PATIENCE_MS } from '../drill/workload.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
-import { parsePairs } from '../parse.ts';
-import type { ConnectionOptions } from '../read_client_settings.ts';
+import { parsePairs } from '../input/parse.ts';
 import type { Action } from '../run_action.ts';
 import { NoteLogger } from '../terminal_context.ts';
 

@@ -23,9 +23,9 @@ import {
 import { dumpJournal, dumpTicket, openBatches } from '../dump/journal_files.ts';
 import { readBatches } from '../dump/log_file_reader.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
+import { parseCount } from '../input/parse.ts';
 import { toJson } from '../output/json.ts';
 import { formatTime } from '../output/units.ts';
-import { parseCount } from '../parse.ts';
 import { asText } from '../records/record_text.ts';
 import type { Action } from '../run_action.ts';
 

@@ -7,8 +7,8 @@ import { partitionKey } from '../../client/topic_partition.ts';
 import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import { partitionsOf } from '../cluster/find_topics.ts';
 import { Misuse } from '../exit_codes.ts';
-import { partitionsOf } from '../find_topics.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes, reportProposal } from './report_outcomes.ts';
 

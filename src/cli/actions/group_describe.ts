@@ -1,8 +1,8 @@
 import { byGroup } from '../../admin/group_misses.ts';
 import { listGroups } from '../../client/admin/groups.ts';
 import { failed } from '../../model/failure.ts';
-import { describeWithLag } from '../group_with_lag.ts';
-import { noteMisses } from '../miss_notes.ts';
+import { describeWithLag } from '../cluster/group_with_lag.ts';
+import { noteMisses } from '../cluster/miss_notes.ts';
 import { text } from '../output/blocks.ts';
 import { groupBlocks } from '../output/group_blocks.ts';
 import type { Action } from '../run_action.ts';

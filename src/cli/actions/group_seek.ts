@@ -8,12 +8,12 @@ import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { Offset } from '../../model/ids.ts';
+import { inOrder, partitionsOf } from '../cluster/find_topics.ts';
+import { findBounds, type PartitionBounds, resolvePosition } from '../cluster/resolve_positions.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
-import { inOrder, partitionsOf } from '../find_topics.ts';
+import { parsePosition } from '../input/parse.ts';
 import { table, text } from '../output/blocks.ts';
-import { parsePosition } from '../parse.ts';
-import { findBounds, type PartitionBounds, resolvePosition } from '../resolve_positions.ts';
 import type { Action } from '../run_action.ts';
 
 interface Options {

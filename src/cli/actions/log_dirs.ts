@@ -2,10 +2,10 @@ import { describeCluster, describeLogDirs, findBroker } from '../../client/admin
 import { ERROR_NAMES, Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { asNodeId } from '../../model/ids.ts';
-import { inOrder, partitionsOf } from '../find_topics.ts';
+import { inOrder, partitionsOf } from '../cluster/find_topics.ts';
+import { parseCount } from '../input/parse.ts';
 import { table } from '../output/blocks.ts';
 import { formatSize } from '../output/units.ts';
-import { parseCount } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 
 interface Options {

@@ -2,10 +2,10 @@ import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import { GROUP_OFFSETS_TOPIC, UNDELETED_OFFSETS_TOPIC } from '../../model/topic_name.ts';
+import type { OffsetResult, UndeletedOffset, UndeletedOffsets } from '../cluster/undelete_offsets.ts';
 import type { CommandContext } from '../command_context.ts';
 import { table, text } from '../output/blocks.ts';
 import { formatTime } from '../output/units.ts';
-import type { OffsetResult, UndeletedOffset, UndeletedOffsets } from '../undelete_offsets.ts';
 
 const RESULTS: Readonly<Record<OffsetResult, (offset: UndeletedOffset) => string>> = {
   restored: () => 'restored',

@@ -2,7 +2,7 @@ import { alterQuotas, type QuotaChange, type QuotaEntity } from '../../client/ad
 import { type Failure, failed } from '../../model/failure.ts';
 import type { CommandContext } from '../command_context.ts';
 import { Misuse } from '../exit_codes.ts';
-import { parsePairs } from '../parse.ts';
+import { parsePairs } from '../input/parse.ts';
 import type { Action } from '../run_action.ts';
 import { clientsText } from './quota_list.ts';
 import { reportOutcomes } from './report_outcomes.ts';

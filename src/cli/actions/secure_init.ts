@@ -7,9 +7,9 @@ import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { formatHostPort, isLoopback } from '../../settings/address.ts';
 import { Misuse } from '../exit_codes.ts';
+import { parseCount } from '../input/parse.ts';
 import { table, text } from '../output/blocks.ts';
 import { paddingOf, widthOf } from '../output/text_width.ts';
-import { parseCount } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 import {
   AUTHORITY_KEY_FILE,

@@ -1,9 +1,9 @@
 import { createToken } from '../../client/admin/tokens.ts';
 import { failed } from '../../model/failure.ts';
-import { parsePrincipal } from '../acl_words.ts';
+import { parsePrincipal } from '../input/acl_words.ts';
+import { parseLength } from '../input/parse.ts';
 import { facts } from '../output/blocks.ts';
 import { formatTime } from '../output/units.ts';
-import { parseLength } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 
 interface Options {

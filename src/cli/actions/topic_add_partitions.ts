@@ -1,9 +1,9 @@
 import { addPartitions } from '../../client/admin/topics.ts';
 import { failed } from '../../model/failure.ts';
+import { findTopics } from '../cluster/find_topics.ts';
 import { Misuse } from '../exit_codes.ts';
-import { findTopics } from '../find_topics.ts';
+import { parseCount } from '../input/parse.ts';
 import { facts } from '../output/blocks.ts';
-import { parseCount } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 
 interface Options {

@@ -2,10 +2,10 @@ import { previewDeletions, previewRetentionMisses } from '../../admin/deletion_p
 import type { Outcome } from '../../client/admin/answers.ts';
 import { alterConfigs, type ConfigChange } from '../../client/admin/configs.ts';
 import { failed } from '../../model/failure.ts';
-import { noteDeletions } from '../deletion_notes.ts';
+import { noteDeletions } from '../cluster/deletion_notes.ts';
+import { noteMisses } from '../cluster/miss_notes.ts';
 import { Misuse } from '../exit_codes.ts';
-import { noteMisses } from '../miss_notes.ts';
-import { parsePairs } from '../parse.ts';
+import { parsePairs } from '../input/parse.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes } from './report_outcomes.ts';
 

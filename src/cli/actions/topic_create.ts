@@ -2,7 +2,7 @@ import { createTopics, type NewTopic } from '../../client/admin/topics.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { Misuse } from '../exit_codes.ts';
-import { parseCount, parsePairs } from '../parse.ts';
+import { parseCount, parsePairs } from '../input/parse.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes } from './report_outcomes.ts';
 

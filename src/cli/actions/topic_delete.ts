@@ -3,9 +3,9 @@ import { deleteTopics } from '../../client/admin/topics.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { noteIfFinal, noteUndo, noteUnpurged } from '../deletion_notes.ts';
-import { findNames } from '../find_names.ts';
-import { allTopics } from '../find_topics.ts';
+import { noteIfFinal, noteUndo, noteUnpurged } from '../cluster/deletion_notes.ts';
+import { findNames } from '../cluster/find_names.ts';
+import { allTopics } from '../cluster/find_topics.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes, reportProposal } from './report_outcomes.ts';
 

@@ -7,7 +7,7 @@ import { partitionKey } from '../../client/topic_partition.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../messages/02_list_offsets.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { NO_NODE } from '../../model/ids.ts';
-import { allTopics, findTopics } from '../find_topics.ts';
+import { allTopics, findTopics } from '../cluster/find_topics.ts';
 import { type Block, facts, table, text, titled } from '../output/blocks.ts';
 import type { Action } from '../run_action.ts';
 

@@ -1,7 +1,7 @@
 import { findImports } from '../../client/admin/imports.ts';
 import { failed } from '../../model/failure.ts';
 import { NO_NODE } from '../../model/ids.ts';
-import { allTopics } from '../find_topics.ts';
+import { allTopics } from '../cluster/find_topics.ts';
 import { table } from '../output/blocks.ts';
 import type { Action } from '../run_action.ts';
 

@@ -1,9 +1,9 @@
 import { failed } from '../../model/failure.ts';
-import { findTopics } from '../find_topics.ts';
+import { findTopics } from '../cluster/find_topics.ts';
+import { findBounds, offsetsAt } from '../cluster/resolve_positions.ts';
+import { parseTime } from '../input/parse.ts';
 import { table } from '../output/blocks.ts';
 import { formatTime } from '../output/units.ts';
-import { parseTime } from '../parse.ts';
-import { findBounds, offsetsAt } from '../resolve_positions.ts';
 import type { Action } from '../run_action.ts';
 
 export const topicOffsets: Action<[name: string], { readonly at?: string }> = async (

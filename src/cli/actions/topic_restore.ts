@@ -4,12 +4,12 @@ import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
+import { noteMissesIn } from '../cluster/miss_notes.ts';
+import { undeleteOffsets } from '../cluster/undelete_offsets.ts';
 import { HintedFailure } from '../error_hints.ts';
-import { noteMissesIn } from '../miss_notes.ts';
 import { table, text } from '../output/blocks.ts';
 import { formatTime } from '../output/units.ts';
 import type { Action } from '../run_action.ts';
-import { undeleteOffsets } from '../undelete_offsets.ts';
 import { showUndeletedOffsets } from './offsets_restore.ts';
 
 interface Options {

@@ -4,7 +4,7 @@ import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { TrashItem } from '../../model/trash_item.ts';
-import { FINAL_DELETIONS } from '../deletion_notes.ts';
+import { FINAL_DELETIONS } from '../cluster/deletion_notes.ts';
 import { Misuse } from '../exit_codes.ts';
 import { table } from '../output/blocks.ts';
 import { formatCount, formatSize, formatTime } from '../output/units.ts';

@@ -2,14 +2,14 @@ import { previewMisses } from '../../admin/group_misses.ts';
 import { deleteRecords } from '../../client/admin/records.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { noteUndo } from '../deletion_notes.ts';
+import { noteUndo } from '../cluster/deletion_notes.ts';
+import { choosePartitions, findTopics } from '../cluster/find_topics.ts';
+import { noteMisses, noteTrimMisses } from '../cluster/miss_notes.ts';
+import { findBounds, resolvePosition } from '../cluster/resolve_positions.ts';
 import { ExitCode } from '../exit_codes.ts';
-import { choosePartitions, findTopics } from '../find_topics.ts';
-import { noteMisses, noteTrimMisses } from '../miss_notes.ts';
+import { parsePosition } from '../input/parse.ts';
 import { table, text } from '../output/blocks.ts';
 import { formatCount } from '../output/units.ts';
-import { parsePosition } from '../parse.ts';
-import { findBounds, resolvePosition } from '../resolve_positions.ts';
 import type { Action } from '../run_action.ts';
 
 interface Options {

@@ -6,8 +6,8 @@ import {
 } from '../../client/admin/transactions.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { partitionsOf } from '../cluster/find_topics.ts';
 import { Misuse } from '../exit_codes.ts';
-import { partitionsOf } from '../find_topics.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes, reportProposal } from './report_outcomes.ts';
 

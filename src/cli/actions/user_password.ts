@@ -1,9 +1,9 @@
 import { listUsers, setPassword } from '../../client/admin/users.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import { shellWord } from '../../monitor/alerts/shell_word.ts';
+import { shellWord } from '../../monitor/alerts/rules/shell_word.ts';
 import type { CommandContext } from '../command_context.ts';
-import { readPassword } from '../read_password.ts';
+import { readPassword } from '../input/read_password.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes } from './report_outcomes.ts';
 

@@ -2,7 +2,7 @@ import type { Outcome } from '../../client/admin/answers.ts';
 import { listUsers, removeUser } from '../../client/admin/users.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
-import { findNames } from '../find_names.ts';
+import { findNames } from '../cluster/find_names.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes, reportProposal } from './report_outcomes.ts';
 

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { DevOptions } from '../dev.ts';
+import type { DevOptions } from '../node/dev.ts';
 import { collect, runs, type Session } from '../run_action.ts';
 
 export function declareDev(program: Command, session: Session): void {
@@ -17,8 +17,8 @@ export function declareDev(program: Command, session: Session): void {
   const isGiven = (option: string) => command.getOptionValueSource(option) === 'cli';
   runs(session, command, async () => {
     return async (_context, _args: [], options: DevOptions & { readonly memory?: boolean }) => {
-      if (options.memory !== true) return await (await import('../dev.ts')).dev(options);
-      const { devInMemory } = await import('../dev_in_memory.ts');
+      if (options.memory !== true) return await (await import('../node/dev.ts')).dev(options);
+      const { devInMemory } = await import('../node/dev_in_memory.ts');
       return await devInMemory({ ...options, port: isGiven('port') ? options.port : '0' });
     };
   });

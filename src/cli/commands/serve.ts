@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
+import type { ServeOptions } from '../node/serve_options.ts';
 import { collect, type Session } from '../run_action.ts';
-import type { ServeOptions } from '../serve_options.ts';
 
 export function declareServe(
   program: Command,

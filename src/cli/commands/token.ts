@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { asksFirst, withConsent } from '../consent.ts';
+import { asksFirst, withConsent } from '../input/consent.ts';
 import { collect, runs, type Session, withConnection } from '../run_action.ts';
 import { noun } from './noun.ts';
 

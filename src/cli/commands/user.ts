@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { asksFirst, withConsent } from '../consent.ts';
+import { asksFirst, withConsent } from '../input/consent.ts';
 import { runs, type Session, withConnection } from '../run_action.ts';
 import { noun } from './noun.ts';
 

@@ -7,9 +7,9 @@ import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
 import type { HealthStatus } from '../../monitor/judge_cluster.ts';
-import { findTopics } from '../find_topics.ts';
-import { type Health, judgeHealth } from '../health_verdict.ts';
-import { readHealthFacts } from '../read_health.ts';
+import { findTopics } from '../cluster/find_topics.ts';
+import { type Health, judgeHealth } from '../cluster/health_verdict.ts';
+import { readHealthFacts } from '../cluster/read_health.ts';
 import { type Audit, PATIENCE_MS, Workload } from './workload.ts';
 
 const CHECK_MS = 200;

@@ -5,8 +5,8 @@ import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { countMachines } from '../../model/machines.ts';
 import { judgeCluster } from '../../monitor/judge_cluster.ts';
-import { minInSync } from '../min_in_sync.ts';
-import { readHealthFacts } from '../read_health.ts';
+import { minInSync } from '../cluster/min_in_sync.ts';
+import { readHealthFacts } from '../cluster/read_health.ts';
 import type { ClusterLayout } from './single_losses.ts';
 
 const MAX_NAMED = 5;

@@ -4,7 +4,7 @@ import { describeBackup } from '../../client/admin/backup.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { ThrowawayCluster } from '../../cluster/throwaway_cluster.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { withBackup } from '../open_backup.ts';
+import { withBackup } from '../connection/open_backup.ts';
 import { Bank } from './bank.ts';
 import type { DrillRun } from './drill_run.ts';
 import type { Workload } from './workload.ts';

@@ -5,10 +5,10 @@ import { Failure, failed } from '../../model/failure.ts';
 import { parsePropertiesFile } from '../../settings/properties_file.ts';
 import { printRecords } from '../actions/consume.ts';
 import { produce } from '../actions/produce.ts';
-import type { ClientSettings } from '../client_settings.ts';
 import type { CommandContext } from '../command_context.ts';
+import type { ClientSettings } from '../connection/client_settings.ts';
 import { Misuse } from '../exit_codes.ts';
-import { readText } from '../input_files.ts';
+import { readText } from '../input/input_files.ts';
 import type { Given, ToolAction } from './given.ts';
 import { matchingTopics } from './tool_input.ts';
 

@@ -9,7 +9,7 @@ import { asPartitionIndex } from '../../model/ids.ts';
 import { type Goal, parseGoal, type Seek, seekGroup } from '../actions/group_seek.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
-import { readText } from '../input_files.ts';
+import { readText } from '../input/input_files.ts';
 import type { Given, ToolAction } from './given.ts';
 import { printLines } from './print_lines.ts';
 import { topicOptions } from './tool_input.ts';

@@ -7,9 +7,9 @@ import { checkPattern, matcherOf } from '../../mirror/name_pattern.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { findField } from '../../schema/json_text.ts';
+import { allTopics } from '../cluster/find_topics.ts';
 import { Misuse } from '../exit_codes.ts';
-import { allTopics } from '../find_topics.ts';
-import { readPartitionList } from '../input_files.ts';
+import { readPartitionList } from '../input/input_files.ts';
 
 /** The test for names of topics. In Kafka's patterns, commas are alternatives, and spaces and outer quotes do not count. */
 export function topicMatcher(text: string): ((name: string) => boolean) | Misuse {

@@ -2,8 +2,9 @@
  * Command lines of Kafka's tools, such as `kafka-topics.sh --list`. A line with only options of the tool does what it does
  * there, or is refused. Any other line is one of ours with some of Kafka's words: see ../habits.
  */
+
+import type { ConnectionOptions } from '../connection/read_client_settings.ts';
 import { Misuse } from '../exit_codes.ts';
-import type { ConnectionOptions } from '../read_client_settings.ts';
 import { Given, type ToolAction } from './given.ts';
 
 /** The options of a tool. Each list has names with spaces between them. */

@@ -6,11 +6,11 @@ import { failed } from '../../model/failure.ts';
 import { NetworkError } from '../../model/ports.ts';
 import { SCHEMAS_TOPIC } from '../../model/topic_name.ts';
 import { formatHostPort } from '../../settings/address.ts';
-import { parseServers } from '../client_settings.ts';
 import type { CommandContext } from '../command_context.ts';
+import { parseServers } from '../connection/client_settings.ts';
+import { readClientSettings } from '../connection/read_client_settings.ts';
 import { Misuse } from '../exit_codes.ts';
-import { parseRate } from '../parse.ts';
-import { readClientSettings } from '../read_client_settings.ts';
+import { parseRate } from '../input/parse.ts';
 
 /** Cuts a text into pieces that fit into the strings of the protocol. An empty text is one piece. */
 const PIECES = /.{1,8000}|^$/gsu;

@@ -1,7 +1,7 @@
 import { callMirrors } from '../../client/admin/mirrors.ts';
 import { counted, listed } from '../../model/counted.ts';
 import { failed } from '../../model/failure.ts';
-import { parsePartitions } from '../parse.ts';
+import { parsePartitions } from '../input/parse.ts';
 import type { Action } from '../run_action.ts';
 import { showOutcome } from './outcome.ts';
 

@@ -8,7 +8,7 @@ import { counted, listed } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { MirrorCall } from '../../peers/calls/mirror_calls.ts';
 import { ExitCode } from '../exit_codes.ts';
-import { parseLength } from '../parse.ts';
+import { parseLength } from '../input/parse.ts';
 import type { Action } from '../run_action.ts';
 import { type ChoiceOptions, readChoices } from './choices.ts';
 import { showOutcome } from './outcome.ts';

@@ -1,6 +1,6 @@
 import type { DescribedGroup, DescribedMember, Subtopology } from '../../client/admin/describe_group.ts';
 import { counted } from '../../model/counted.ts';
-import type { GroupWithLag } from '../group_with_lag.ts';
+import type { GroupWithLag } from '../cluster/group_with_lag.ts';
 import { type Block, type Column, facts, table, titled } from './blocks.ts';
 import { formatPartitions } from './partition_list.ts';
 import { formatCount } from './units.ts';

@@ -2,7 +2,7 @@
 import { failed } from '../../model/failure.ts';
 import type { RecordHeader } from '../../records/record.ts';
 import { Misuse } from '../exit_codes.ts';
-import { parsePairs } from '../parse.ts';
+import { parsePairs } from '../input/parse.ts';
 import { isTrue } from './message_formatter.ts';
 
 /** The parts of a record that a line has. */

@@ -2,7 +2,7 @@
 import type { ConsumedRecord } from '../../client/consumer/consumer.ts';
 import { failed } from '../../model/failure.ts';
 import { Misuse } from '../exit_codes.ts';
-import { parsePairs } from '../parse.ts';
+import { parsePairs } from '../input/parse.ts';
 import type { RecordFormat } from './record_format.ts';
 
 type Part = string | Uint8Array;

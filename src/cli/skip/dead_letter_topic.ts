@@ -8,8 +8,8 @@ import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex, type Offset, type PartitionIndex } from '../../model/ids.ts';
 import { buildBatch } from '../../records/build_batch.ts';
 import { originHeaders } from '../../share/dead_letters/origin_headers.ts';
+import { findTopics } from '../cluster/find_topics.ts';
 import { HintedFailure } from '../error_hints.ts';
-import { findTopics } from '../find_topics.ts';
 import { MAX_SKIPPED_BYTES } from './read_plan.ts';
 import type { SkipPlan, SkippedRecord } from './skip_plan.ts';
 

@@ -7,8 +7,8 @@ import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { Offset } from '../../model/ids.ts';
 import { printable } from '../../model/printable.ts';
-import { lastArgument } from '../../monitor/alerts/group_commands.ts';
-import { shellWord } from '../../monitor/alerts/shell_word.ts';
+import { lastArgument } from '../../monitor/alerts/rules/group_commands.ts';
+import { shellWord } from '../../monitor/alerts/rules/shell_word.ts';
 import { lacksOperation } from '../../security/operations.ts';
 import type { SkipPlan } from './skip_plan.ts';
 

@@ -9,8 +9,8 @@ import { Failure, failed } from '../../model/failure.ts';
 import type { Offset } from '../../model/ids.ts';
 import { MAX_RECORD_BYTES } from '../../model/limits.ts';
 import { Deadline } from '../../model/tasks/deadline.ts';
+import { findBounds } from '../cluster/resolve_positions.ts';
 import { formatSize } from '../output/units.ts';
-import { findBounds } from '../resolve_positions.ts';
 import { checkFound, checkSettled, checkStart, type OffsetRange, type SkipPlan } from './skip_plan.ts';
 
 /** The records of one skip are held in memory. */

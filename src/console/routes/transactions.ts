@@ -5,7 +5,7 @@ import {
   describeTransactions,
   type ListedTransaction,
 } from '../../client/admin/transactions.ts';
-import { shellWord } from '../../monitor/alerts/shell_word.ts';
+import { shellWord } from '../../monitor/alerts/rules/shell_word.ts';
 import { TRANSACTION_STATES } from '../../transaction/transaction.ts';
 import type { Page } from '../api/common.ts';
 import type { Transaction, TransactionDetails } from '../api/transactions.ts';

@@ -6,14 +6,14 @@ import { findTieredTopic } from '../../metadata/tiered_topics.ts';
 import { importOf } from '../../metadata/topic_import.ts';
 import { type Capability, Level, titleOf } from '../../model/capability.ts';
 import { TRANSACTION_STATE_TOPIC } from '../../model/topic_name.ts';
-import type { VoterReleases } from '../../raft/older_voters.ts';
+import type { VoterReleases } from '../../raft/voters/older_voters.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 
 /*
  * A broker without a capability stays fenced while the metadata uses it. For example, brokers of the first release accept
  * transactional batches, but never write the markers that end transactions. Before its first use, a feature checks the
  * brokers in service with `findIncapableNode`. An older controller would unfence such a broker, so the quorum avoids it as
- * its leader (`raft/older_voters.ts`).
+ * its leader (`raft/voters/older_voters.ts`).
  */
 
 interface Requirement {

@@ -2,7 +2,7 @@ import { UpdateFeatures, type UpdateFeaturesRequest } from '../../messages/57_up
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
-import { KRAFT_FEATURE } from '../../raft/kraft_upgrade.ts';
+import { KRAFT_FEATURE } from '../../raft/voters/kraft_upgrade.ts';
 import type { ControllerNode } from '../controller_channel.ts';
 import { decidedByController } from '../decided_by_controller.ts';
 import type { RequestContext } from '../request_context.ts';

@@ -1,7 +1,7 @@
 import { MAX_ALERTS_OF_RULE } from '../../model/limits.ts';
 import type { Labels } from '../metric.ts';
 import { type Alert, alertName, type Evaluation, type Finding, fingerprintOf } from './alert.ts';
-import { hasPassed } from './wall_time.ts';
+import { hasPassed } from './state/wall_time.ts';
 
 /** Time for which a resolved alert stays in the list. */
 const RESOLVED_KEPT_MS = 900_000;

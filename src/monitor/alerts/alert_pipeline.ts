@@ -1,10 +1,10 @@
 import type { Clock } from '../../model/ports.ts';
 import type { Alert, Evaluation } from './alert.ts';
 import { AlertEngine } from './alert_engine.ts';
-import { mutedAlerts, Notifier, type NotifierSettings } from './notifier.ts';
-import type { Silence } from './silences.ts';
-import type { Sinks } from './sinks.ts';
-import type { AlertMemory } from './stored_state.ts';
+import { mutedAlerts, Notifier, type NotifierSettings } from './delivery/notifier.ts';
+import type { Silence } from './delivery/silences.ts';
+import type { Sinks } from './delivery/sinks.ts';
+import type { AlertMemory } from './state/stored_state.ts';
 
 /** A smaller change of the wall clock between two steps is drift. */
 const MIN_JUMP_MS = 1_000;

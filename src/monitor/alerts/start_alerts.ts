@@ -1,13 +1,13 @@
 import type { BrokerParts } from '../../broker/broker_parts.ts';
 import type { Clock, Logger, Timer } from '../../model/ports.ts';
 import { AlertPipeline } from './alert_pipeline.ts';
-import { AlertStore } from './alert_store.ts';
-import type { AlertTransport } from './alert_transport.ts';
-import { NO_ACTIVE_CONTROLLER } from './node_rules.ts';
-import { notifierSettings } from './notifier.ts';
-import { evaluate } from './rule.ts';
-import { Sinks } from './sinks.ts';
-import type { AlertMemory } from './stored_state.ts';
+import type { AlertTransport } from './delivery/alert_transport.ts';
+import { notifierSettings } from './delivery/notifier.ts';
+import { Sinks } from './delivery/sinks.ts';
+import { NO_ACTIVE_CONTROLLER } from './rules/node_rules.ts';
+import { evaluate } from './rules/rule.ts';
+import { AlertStore } from './state/alert_store.ts';
+import type { AlertMemory } from './state/stored_state.ts';
 
 interface StartAlertsOptions {
   readonly clock: Clock;

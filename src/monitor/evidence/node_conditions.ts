@@ -1,7 +1,7 @@
 import type { BrokerParts } from '../../broker/broker_parts.ts';
 import type { NodeCondition } from '../../handlers/cluster/health_reports.ts';
 import type { Finding } from '../alerts/alert.ts';
-import { findingsOf, type Rule, ruleSettings } from '../alerts/rule.ts';
+import { findingsOf, type Rule, ruleSettings } from '../alerts/rules/rule.ts';
 
 /** The findings of the rules that affect health. They count at once, and even if their alerts are off or silenced. */
 export function conditionsOf<View>(

@@ -17,8 +17,8 @@ import { asLeaderEpoch, asOffset, maxOffset, minOffset, type Offset, offsetAfter
 import type { Disk } from '../../model/ports.ts';
 import { RecordBatch } from '../../records/record_batch.ts';
 import { compareOffsetAndEpoch, type OffsetAndEpoch } from '../offset_and_epoch.ts';
-import { readSnapshot } from '../snapshot_format.ts';
-import { BOOTSTRAP_SNAPSHOT, snapshotName } from '../snapshot_store.ts';
+import { readSnapshot } from '../snapshots/snapshot_format.ts';
+import { BOOTSTRAP_SNAPSHOT, snapshotName } from '../snapshots/snapshot_store.ts';
 import { readBytes } from './install_copy.ts';
 import { fileOf, type MetadataRemains, type SnapshotBytes } from './metadata_copy.ts';
 

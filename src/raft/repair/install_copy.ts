@@ -3,7 +3,7 @@ import { writeFile } from '../../log/files/durable_file.ts';
 import { FileSuffix, LEADER_EPOCH_FILE, segmentFileName } from '../../log/files/file_names.ts';
 import { LeaderEpochs } from '../../log/leader_epochs.ts';
 import type { Disk } from '../../model/ports.ts';
-import { BOOTSTRAP_SNAPSHOT, snapshotName } from '../snapshot_store.ts';
+import { BOOTSTRAP_SNAPSHOT, snapshotName } from '../snapshots/snapshot_store.ts';
 import { endOf, type MetadataCopy } from './metadata_copy.ts';
 
 /*

@@ -2,8 +2,8 @@ import { type SyncedPoint, syncedEpochAt } from '../../log/damage/synced_mark.ts
 import { asOffset, type Offset } from '../../model/ids.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { compareOffsetAndEpoch, type OffsetAndEpoch } from '../offset_and_epoch.ts';
-import type { BatchFile } from '../snapshot_format.ts';
-import { BOOTSTRAP_SNAPSHOT, snapshotName } from '../snapshot_store.ts';
+import type { BatchFile } from '../snapshots/snapshot_format.ts';
+import { BOOTSTRAP_SNAPSHOT, snapshotName } from '../snapshots/snapshot_store.ts';
 
 /** With this replica id, Kafka's for debugging, Fetch and FetchSnapshot read the log of any controller, leader or not. */
 export const REPAIR_REPLICA_ID = -2;

@@ -9,7 +9,7 @@ import { intactBatches } from '../../records/intact_batches.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import type { OffsetAndEpoch } from '../offset_and_epoch.ts';
 import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from '../quorum_settings.ts';
-import { readSnapshot } from '../snapshot_format.ts';
+import { readSnapshot } from '../snapshots/snapshot_format.ts';
 import { endOf, fileOf, type MetadataCopy, REPAIR_REPLICA_ID, type SnapshotBytes } from './metadata_copy.ts';
 
 const SEND_OPTIONS = { timeoutMs: 5_000, connectTimeoutMs: 2_000 };

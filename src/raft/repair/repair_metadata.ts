@@ -4,12 +4,12 @@ import { asOffset, type NodeId } from '../../model/ids.ts';
 import type { Clock, Disk, Logger } from '../../model/ports.ts';
 import { wait } from '../../model/wait.ts';
 import type { Endpoint, PeerSender } from '../../peers/peer_sender.ts';
-import { storageFailure } from '../election_store.ts';
+import { storageFailure } from '../election/election_store.ts';
 import { compareOffsetAndEpoch } from '../offset_and_epoch.ts';
-import { readSnapshot } from '../snapshot_format.ts';
-import { SnapshotStore } from '../snapshot_store.ts';
-import { VoterHistory } from '../voter_history.ts';
-import { VoterSet } from '../voter_set.ts';
+import { readSnapshot } from '../snapshots/snapshot_format.ts';
+import { SnapshotStore } from '../snapshots/snapshot_store.ts';
+import { VoterHistory } from '../voters/voter_history.ts';
+import { VoterSet } from '../voters/voter_set.ts';
 import { inspectMetadata, type MetadataDamage } from './inspect_metadata.ts';
 import { finishInstall, installCopy } from './install_copy.ts';
 import {

@@ -9,7 +9,7 @@ import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { shuffled } from '../../model/shuffled.ts';
-import { metadataLogDirectory } from '../../raft/partition_metadata_log.ts';
+import { metadataLogDirectory } from '../../raft/replication/partition_metadata_log.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import type { SeededRandom } from '../seeded_random.ts';
 import { SimulatedProcess } from '../simulated_process.ts';

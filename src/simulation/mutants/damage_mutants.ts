@@ -62,7 +62,7 @@ export const DAMAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'ahead-uncommitted',
     bug: 'a node with a slow disk acts on metadata that is not committed',
-    file: 'raft/read_ahead.ts',
+    file: 'raft/replication/read_ahead.ts',
     find: 'feed.deliverAhead(batches, asOffset(partition.highWatermark))',
     replace: 'feed.deliverAhead(batches, asOffset(partition.highWatermark + 1_000n))',
     profile: SICK_DISKS_AND_LINKS,

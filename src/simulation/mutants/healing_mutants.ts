@@ -35,7 +35,7 @@ export const HEALING_MUTANTS: readonly Mutant[] = [
   {
     name: 'lost-vote-unnamed',
     bug: 'health is green although a removed controller could make the quorum safer',
-    file: 'monitor/alerts/voter_rules.ts',
+    file: 'monitor/alerts/rules/voter_rules.ts',
     find: 'if (now === possible) return [];',
     replace: 'if (now <= possible) return [];',
     profile: { scenarios: ['voters'], faults: [{}], chaosMs: 1_000 },

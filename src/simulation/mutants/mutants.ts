@@ -220,14 +220,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'vote-forgotten',
     bug: 'the vote is not stored',
-    file: 'raft/election_store.ts',
+    file: 'raft/election/election_store.ts',
     find: 'await this.#write(stored);',
     replace: 'void this.#write; await Promise.resolve();',
   },
   {
     name: 'vote-twice',
     bug: 'a voter votes for every candidate',
-    file: 'raft/quorum_state.ts',
+    file: 'raft/election/quorum_state.ts',
     find: 'if (this.#votedKey !== undefined) return matchesReplica(this.#votedKey, candidate);',
     replace: 'if (this.#votedKey !== undefined) return true;',
     profile: PROFILES.elections,
@@ -235,21 +235,21 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'vote-for-shorter',
     bug: 'a voter votes for a candidate with an older log than its own',
-    file: 'raft/vote_requests.ts',
+    file: 'raft/election/vote_requests.ts',
     find: 'const isLogUpToDate = compareOffsetAndEpoch(candidateEnd, log.end) >= 0;',
     replace: 'const isLogUpToDate = compareOffsetAndEpoch(candidateEnd, log.end) >= -1e9;',
   },
   {
     name: 'minority-commits',
     bug: 'one voter less than a majority commits metadata',
-    file: 'raft/leader_state.ts',
+    file: 'raft/replication/leader_state.ts',
     find: 'const held = ends[Math.floor(ends.length / 2)];',
     replace: 'const held = ends[Math.max(0, Math.floor(ends.length / 2) - 1)];',
   },
   {
     name: 'metadata-before-sync',
     bug: 'metadata counts as durable before its sync',
-    file: 'raft/raft_log.ts',
+    file: 'raft/replication/raft_log.ts',
     find: `  get durableEnd(): Offset {
     return this.#durableEnd;`,
     replace: `  get durableEnd(): Offset {
@@ -258,14 +258,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'metadata-not-synced',
     bug: 'metadata is not synced',
-    file: 'raft/raft_log.ts',
+    file: 'raft/replication/raft_log.ts',
     find: 'const [failure, otherFailure] = await Promise.all([this.#log.sync(), this.#alsoSync()]);',
     replace: 'const [failure, otherFailure] = await Promise.all([undefined, this.#alsoSync()]);',
   },
   {
     name: 'old-epoch-commits',
     bug: 'records of an earlier epoch are committed by counting replicas (Raft, figure 8)',
-    file: 'raft/leader_state.ts',
+    file: 'raft/replication/leader_state.ts',
     find: 'if (held === undefined || held <= this.epochStartOffset) return false;',
     replace: 'if (held === undefined) return false;',
   },

@@ -5,7 +5,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import { Kafka, logLevel } from 'kafkajs';
-import { readConfiguration } from '../../../src/cli/read_configuration.ts';
+import { readConfiguration } from '../../../src/cli/node/read_configuration.ts';
 import { readSecuredFolder } from '../../../src/cli/secure/secured_folder.ts';
 import type { Configuration } from '../../../src/settings/configuration.ts';
 import { openAccess } from '../../../src/settings/open_access.ts';

@@ -4,9 +4,13 @@ import { Errors } from '../../../src/model/error_codes.ts';
 import { Failure } from '../../../src/model/failure.ts';
 import type { Evaluation } from '../../../src/monitor/alerts/alert.ts';
 import { AlertPipeline } from '../../../src/monitor/alerts/alert_pipeline.ts';
-import { type AlertTransport, NotTaken } from '../../../src/monitor/alerts/alert_transport.ts';
-import { Sinks } from '../../../src/monitor/alerts/sinks.ts';
-import { type AlertMemory, decodeMemory, encodeMemory } from '../../../src/monitor/alerts/stored_state.ts';
+import { type AlertTransport, NotTaken } from '../../../src/monitor/alerts/delivery/alert_transport.ts';
+import { Sinks } from '../../../src/monitor/alerts/delivery/sinks.ts';
+import {
+  type AlertMemory,
+  decodeMemory,
+  encodeMemory,
+} from '../../../src/monitor/alerts/state/stored_state.ts';
 import { type Configuration, loadConfiguration } from '../../../src/settings/configuration.ts';
 import { SimulatedClock } from '../../../src/simulation/simulated_clock.ts';
 import { SimulatedLogger } from '../../../src/simulation/simulated_logger.ts';

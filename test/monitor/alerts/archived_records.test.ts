@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ARCHIVED_WINDOW_MS, ArchivedRecords } from '../../../src/monitor/alerts/archived_records.ts';
+import { ARCHIVED_WINDOW_MS, ArchivedRecords } from '../../../src/monitor/alerts/groups/archived_records.ts';
 import type { SharePartition } from '../../../src/share/partitions/share_partition.ts';
 import { ShareTable } from '../../../src/share/partitions/share_table.ts';
 import { SimulatedClock } from '../../../src/simulation/simulated_clock.ts';

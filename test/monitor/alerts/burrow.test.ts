@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Commit, judgePartition, type PartitionVerdict } from '../../../src/monitor/alerts/burrow.ts';
+import {
+  type Commit,
+  judgePartition,
+  type PartitionVerdict,
+} from '../../../src/monitor/alerts/groups/burrow.ts';
 
 /** Commits a second apart, the last one at 9000 ms: offset and lag of each. */
 const window = (...commits: readonly (readonly [offset: number, lag: number])[]): Commit[] =>

@@ -4,7 +4,10 @@ import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { makeIdentity, pemOf } from '../../../src/cli/secure/certificates.ts';
-import { certificateViews, refusedCertificates } from '../../../src/monitor/alerts/certificate_views.ts';
+import {
+  certificateViews,
+  refusedCertificates,
+} from '../../../src/monitor/alerts/views/certificate_views.ts';
 import { AUTHORITY } from '../../io/tls/tls_files.ts';
 import { MonitoredNode } from '../../support/monitored_node.ts';
 import { until } from '../../support/until.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CommitWindows } from '../../../src/monitor/alerts/commit_windows.ts';
+import { CommitWindows } from '../../../src/monitor/alerts/groups/commit_windows.ts';
 import { ClusterOffsets, type GroupView } from '../../../src/monitor/cluster_offsets.ts';
 import { SimulatedClock } from '../../../src/simulation/simulated_clock.ts';
 import { SimulatedTime } from '../../../src/simulation/simulated_time.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { AlertStore } from '../../../src/monitor/alerts/alert_store.ts';
-import { GoneNodes } from '../../../src/monitor/alerts/gone_nodes.ts';
-import type { Notification } from '../../../src/monitor/alerts/notifier.ts';
-import type { Sinks } from '../../../src/monitor/alerts/sinks.ts';
-import type { AlertMemory } from '../../../src/monitor/alerts/stored_state.ts';
+import { GoneNodes } from '../../../src/monitor/alerts/delivery/gone_nodes.ts';
+import type { Notification } from '../../../src/monitor/alerts/delivery/notifier.ts';
+import type { Sinks } from '../../../src/monitor/alerts/delivery/sinks.ts';
+import type { AlertStore } from '../../../src/monitor/alerts/state/alert_store.ts';
+import type { AlertMemory } from '../../../src/monitor/alerts/state/stored_state.ts';
 
 const SETTINGS = { groupWaitMs: 0, groupIntervalMs: 60, repeatIntervalMs: 1000 };
 const KEY = '{}:{alertname="OutOfSpace", severity="critical", broker="7"}';

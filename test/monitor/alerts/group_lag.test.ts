@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeWithLag } from '../../../src/cli/group_with_lag.ts';
+import { describeWithLag } from '../../../src/cli/cluster/group_with_lag.ts';
 import { deleteRecords } from '../../../src/client/admin/records.ts';
 import { ClusterClient } from '../../../src/client/cluster_client.ts';
 import { commitOffsets } from '../../../src/client/group/group_offsets.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Pacer } from '../../../src/model/pacer.ts';
-import { GroupMisses } from '../../../src/monitor/alerts/group_misses.ts';
-import { findingsOf } from '../../../src/monitor/alerts/rule.ts';
+import { GroupMisses } from '../../../src/monitor/alerts/groups/group_misses.ts';
+import { findingsOf } from '../../../src/monitor/alerts/rules/rule.ts';
 import { ClusterOffsets } from '../../../src/monitor/cluster_offsets.ts';
 import { SimulatedClock } from '../../../src/simulation/simulated_clock.ts';
 import { SimulatedTime } from '../../../src/simulation/simulated_time.ts';

@@ -4,9 +4,12 @@ import { DescribeTransactions } from '../../../src/messages/65_describe_transact
 import { ListTransactions } from '../../../src/messages/66_list_transactions.ts';
 import { asProducerEpoch, asProducerId, NO_PRODUCER_ID } from '../../../src/model/ids.ts';
 import { AlertEngine } from '../../../src/monitor/alerts/alert_engine.ts';
-import { HangingTransactions, type WatchedParts } from '../../../src/monitor/alerts/hanging_transactions.ts';
-import { NODE_RULES, type NodeAlertView } from '../../../src/monitor/alerts/node_rules.ts';
-import { evaluate } from '../../../src/monitor/alerts/rule.ts';
+import { NODE_RULES, type NodeAlertView } from '../../../src/monitor/alerts/rules/node_rules.ts';
+import { evaluate } from '../../../src/monitor/alerts/rules/rule.ts';
+import {
+  HangingTransactions,
+  type WatchedParts,
+} from '../../../src/monitor/alerts/views/hanging_transactions.ts';
 import type { BrokerSettings } from '../../../src/settings/broker_settings.ts';
 import { SimulatedClock } from '../../../src/simulation/simulated_clock.ts';
 import { SimulatedTime } from '../../../src/simulation/simulated_time.ts';

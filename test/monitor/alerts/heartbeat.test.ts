@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NotTaken } from '../../../src/monitor/alerts/alert_transport.ts';
-import { Heartbeat } from '../../../src/monitor/alerts/heartbeat.ts';
+import { NotTaken } from '../../../src/monitor/alerts/delivery/alert_transport.ts';
+import { Heartbeat } from '../../../src/monitor/alerts/delivery/heartbeat.ts';
 import { type Configuration, loadConfiguration } from '../../../src/settings/configuration.ts';
 import { NO_ALERT_RECEIVERS } from '../../../src/simulation/no_alert_receivers.ts';
 import { SimulatedClock } from '../../../src/simulation/simulated_clock.ts';

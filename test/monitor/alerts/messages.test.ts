@@ -8,8 +8,8 @@ import {
   sentenceOf,
   slackBody,
   webhookBody,
-} from '../../../src/monitor/alerts/messages.ts';
-import type { Notification } from '../../../src/monitor/alerts/notifier.ts';
+} from '../../../src/monitor/alerts/delivery/messages.ts';
+import type { Notification } from '../../../src/monitor/alerts/delivery/notifier.ts';
 
 const SINCE_MS = Date.parse('2026-11-30T12:00:00Z');
 const context = { externalUrl: 'http://console:9080', clusterId: 'c1', nowMs: SINCE_MS + 5000 };

@@ -5,9 +5,9 @@ import {
   type HangingTransaction,
   NODE_RULES,
   type NodeAlertView,
-} from '../../../src/monitor/alerts/node_rules.ts';
-import { findingsOf } from '../../../src/monitor/alerts/rule.ts';
-import { SpaceHistory } from '../../../src/monitor/alerts/space_history.ts';
+} from '../../../src/monitor/alerts/rules/node_rules.ts';
+import { findingsOf } from '../../../src/monitor/alerts/rules/rule.ts';
+import { SpaceHistory } from '../../../src/monitor/alerts/views/space_history.ts';
 
 const GIB = 2 ** 30;
 const HEALTHY: NodeAlertView = {

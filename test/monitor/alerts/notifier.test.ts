@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Alert, type AlertState, fingerprintOf } from '../../../src/monitor/alerts/alert.ts';
-import { mutedAlerts, Notifier } from '../../../src/monitor/alerts/notifier.ts';
-import type { Silence } from '../../../src/monitor/alerts/silences.ts';
+import { mutedAlerts, Notifier } from '../../../src/monitor/alerts/delivery/notifier.ts';
+import type { Silence } from '../../../src/monitor/alerts/delivery/silences.ts';
 
 const SETTINGS = { groupWaitMs: 10, groupIntervalMs: 60, repeatIntervalMs: 1000 };
 

@@ -3,7 +3,7 @@ import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, test } from 'node:test';
 import { failed } from '../../../src/model/failure.ts';
-import { AlertStore } from '../../../src/monitor/alerts/alert_store.ts';
+import { AlertStore } from '../../../src/monitor/alerts/state/alert_store.ts';
 import { MonitoredNode } from '../../support/monitored_node.ts';
 import { until } from '../../support/until.ts';
 

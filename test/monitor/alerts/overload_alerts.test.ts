@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MEMORY_RULES, type MemoryView } from '../../../src/monitor/alerts/memory_rules.ts';
-import { findingsOf } from '../../../src/monitor/alerts/rule.ts';
+import { MEMORY_RULES, type MemoryView } from '../../../src/monitor/alerts/rules/memory_rules.ts';
+import { findingsOf } from '../../../src/monitor/alerts/rules/rule.ts';
 import { ClusterWorld } from '../../support/cluster_world.ts';
 
 const MIB = 1024 * 1024;

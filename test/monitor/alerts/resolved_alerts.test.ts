@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MAX_RESOLVED_ALERTS } from '../../../src/model/limits.ts';
 import type { Alert } from '../../../src/monitor/alerts/alert.ts';
-import { ResolvedAlerts } from '../../../src/monitor/alerts/resolved_alerts.ts';
+import { ResolvedAlerts } from '../../../src/monitor/alerts/state/resolved_alerts.ts';
 
 function alert(fingerprint: string, sinceMs: number, state: Alert['state']): Alert {
   const resolvedMs = state === 'resolved' ? sinceMs + 1 : undefined;

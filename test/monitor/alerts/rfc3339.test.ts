@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatTime, parseTime } from '../../../src/monitor/alerts/rfc3339.ts';
+import { formatTime, parseTime } from '../../../src/monitor/alerts/delivery/rfc3339.ts';
 import fc from '../../support/properties.ts';
 
 const TIMES: readonly (readonly [text: string, timeMs: number | undefined])[] = [

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { failed } from '../../../src/model/failure.ts';
-import { type Matcher, matchesAll } from '../../../src/monitor/alerts/matchers.ts';
-import { parseSilence } from '../../../src/monitor/alerts/silences.ts';
-import { decodeSilences, encodeSilence } from '../../../src/monitor/alerts/stored_state.ts';
+import { type Matcher, matchesAll } from '../../../src/monitor/alerts/delivery/matchers.ts';
+import { parseSilence } from '../../../src/monitor/alerts/delivery/silences.ts';
+import { decodeSilences, encodeSilence } from '../../../src/monitor/alerts/state/stored_state.ts';
 
 const NOW_MS = Date.parse('2026-11-30T12:00:00Z');
 const good = {

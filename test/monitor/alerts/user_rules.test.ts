@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseDuration, parseExpression } from '../../../src/monitor/alerts/metric_expression.ts';
-import { metricNames, ruleProblem } from '../../../src/monitor/alerts/rule_problems.ts';
-import { UserRuleEvaluator } from '../../../src/monitor/alerts/user_rule_evaluator.ts';
-import { parseUserRules, type UserRule } from '../../../src/monitor/alerts/user_rules.ts';
+import { parseDuration, parseExpression } from '../../../src/monitor/alerts/user_rules/metric_expression.ts';
+import { metricNames, ruleProblem } from '../../../src/monitor/alerts/user_rules/rule_problems.ts';
+import { UserRuleEvaluator } from '../../../src/monitor/alerts/user_rules/user_rule_evaluator.ts';
+import { parseUserRules, type UserRule } from '../../../src/monitor/alerts/user_rules/user_rules.ts';
 import { counters, gauges, type MetricFamily } from '../../../src/monitor/metric.ts';
 import { SimulatedClock } from '../../../src/simulation/simulated_clock.ts';
 import { SimulatedTime } from '../../../src/simulation/simulated_time.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeHealth } from '../../../src/cli/health_verdict.ts';
-import { readHealthFacts } from '../../../src/cli/read_health.ts';
+import { judgeHealth } from '../../../src/cli/cluster/health_verdict.ts';
+import { readHealthFacts } from '../../../src/cli/cluster/read_health.ts';
 import { ClusterClient } from '../../../src/client/cluster_client.ts';
 import type { Cluster } from '../../../src/console/api/cluster.ts';
 import { Produce } from '../../../src/messages/00_produce.ts';

@@ -6,7 +6,7 @@ import { asLeaderEpoch, asOffset, type Uuid } from '../../../src/model/ids.ts';
 import type { PeerSender } from '../../../src/peers/peer_sender.ts';
 import type { KraftNode } from '../../../src/raft/kraft_node.ts';
 import type { CommittedBatch, MetadataQuorum, QuorumListener } from '../../../src/raft/metadata_quorum.ts';
-import { PartitionMetadataLog } from '../../../src/raft/partition_metadata_log.ts';
+import { PartitionMetadataLog } from '../../../src/raft/replication/partition_metadata_log.ts';
 import { buildBatch } from '../../../src/records/build_batch.ts';
 import { DeliveryInvariant } from '../../../src/simulation/invariants/delivery_invariant.ts';
 import { ElectionInvariants } from '../../../src/simulation/invariants/election_invariants.ts';

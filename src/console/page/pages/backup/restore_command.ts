@@ -1,5 +1,5 @@
 import { topicNameProblem } from '../../../../model/topic_name.ts';
-import { shellWord } from '../../../../monitor/alerts/shell_word.ts';
+import { shellWord } from '../../../../monitor/alerts/rules/shell_word.ts';
 import { parseTime } from '../../format/times.ts';
 
 /** The fields of the form, as the user typed them. An empty one leaves the choice to the command. */

@@ -1,4 +1,4 @@
-import { skipCommand } from '../../../../monitor/alerts/group_commands.ts';
+import { skipCommand } from '../../../../monitor/alerts/rules/group_commands.ts';
 import type { GroupDetails, GroupPartition } from '../../../api/groups.ts';
 import type { Messages } from '../../../api/messages.ts';
 import { Command } from '../../components/button.tsx';

@@ -1,0 +1,63 @@
+import type { Clock, Logger } from '../../../model/ports.ts';
+import type { AlertStore } from './alert_store.ts';
+import type { AlertMemory } from './stored_state.ts';
+
+interface MemoryKeeperOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly store: AlertStore;
+  /** The node that the alerts are about; undefined for those of the cluster. */
+  readonly nodeId?: string;
+}
+
+/** States of alerts that nobody was notified of are not written more often. */
+const SAVE_INTERVAL_MS = 5_000;
+
+/** Stores the state of alerts for the next controller, or for the next process of the node. */
+export class MemoryKeeper {
+  readonly #options: MemoryKeeperOptions;
+  #isSaving = false;
+  #savedMs = Number.NEGATIVE_INFINITY;
+  /** The state that was written last, to write only changes. */
+  #saved = { told: '', alerts: '' };
+  #hasWarned = false;
+
+  constructor(options: MemoryKeeperOptions) {
+    this.#options = options;
+  }
+
+  get memory(): AlertMemory | undefined {
+    return this.#options.store.memory(this.#options.nodeId);
+  }
+
+  /**
+   * Writes changes; notifications at once, so that the next process neither repeats them nor forgets to resolve them.
+   */
+  async save(memory: AlertMemory): Promise<void> {
+    const { clock, logger, nodeId, store } = this.#options;
+    const { alerts, told, telling } = memory;
+    const states = alerts.map(({ fingerprint, state, sinceMs }) => [fingerprint, state, sinceMs]);
+    const now = {
+      told: JSON.stringify([told, telling]),
+      // The next process of a node finds alerts without notifications again by itself.
+      alerts: nodeId === undefined ? JSON.stringify(states) : '',
+    };
+    const isNews = now.told !== this.#saved.told;
+    if (this.#isSaving || (!isNews && now.alerts === this.#saved.alerts)) return;
+    const nowMs = clock.monotonicMs();
+    if (!isNews && nowMs - this.#savedMs < SAVE_INTERVAL_MS) return;
+    const isEmpty = alerts.length + told.length + telling.length === 0;
+    // A node's state is written even if it is empty: that tells the next process that no earlier release ran here.
+    if (isEmpty && nodeId === undefined && this.memory === undefined) return;
+    this.#isSaving = true;
+    this.#savedMs = nowMs;
+    const failure = await store.saveMemory(memory, nodeId);
+    this.#isSaving = false;
+    if (failure === undefined) this.#saved = now;
+    else if (!this.#hasWarned)
+      logger.warn('The state of alerts was not stored: notifications may be repeated', {
+        error: failure.message,
+      });
+    this.#hasWarned = failure !== undefined;
+  }
+}
