@@ -35,11 +35,11 @@ const options = benchmark('latency')
   )
   .addOption(new Option('--only <rows...>', 'the rows to measure').choices([...STEADY_ROWS, ...STORAGE_ROWS]))
   .option('--seconds <n>', 'the duration of each load', wholeNumber, 20)
-  .option('--runs <n>', 'the runs of each load, whose median counts', wholeNumber, 3)
+  .option('--runs <n>', 'the runs of each row, which shows their median and range', wholeNumber, 3)
   .option('--warm-up <seconds>', 'the longest warm-up', wholeNumber, 600)
   .option(
     '--out <dir>',
-    'the folder for results.json, table.md and p99.svg; its other rows are kept',
+    'the folder for runs.json, table.md and p99.svg; its other rows are kept',
     path.join(CACHE, 'latency'),
   )
   .option('--report', 'only make the table and the plot from the saved results')
@@ -64,7 +64,7 @@ const options = benchmark('latency')
 
 const folder = makeFolder();
 const workshop = workshopIn(folder, progress);
-const resultsFile = path.join(options.out, 'results.json');
+const resultsFile = path.join(options.out, 'runs.json');
 
 function loadResults(): Results {
   const machine = describeMachine();

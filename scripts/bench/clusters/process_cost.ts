@@ -129,3 +129,9 @@ function rowsOfPs(): ProcessRow[] {
       };
     });
 }
+
+/** The time of all cores since the boot, and the part of it in which they were idle or waited for a disk. */
+export function machineTicks(stat = fs.readFileSync('/proc/stat', 'utf8')): { all: number; idle: number } {
+  const ticks = stat.split(/\s+/, 9).slice(1).map(Number);
+  return { all: ticks.reduce((sum, each) => sum + each), idle: ticks[3]! + ticks[4]! };
+}

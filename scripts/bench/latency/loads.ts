@@ -2,9 +2,11 @@ import type { VolumeLimits } from '../../../harness/block_device.ts';
 
 export type ProducerName = 'librdkafka' | 'Java' | 'kafkajs';
 
-/** One producer that sends records to random partitions of a topic with three replicas, with `acks=all`. */
+/** One producer that sends records to random partitions of a topic with a replica on each node, with `acks=all`. */
 export interface SteadyLoad {
   readonly id: string;
+  /** The default is 3. */
+  readonly nodes?: 1;
   readonly producer: ProducerName;
   readonly partitions: number;
   readonly recordBytes: number;
@@ -33,15 +35,23 @@ export const SMALL = {
 const WIDE = { ...SMALL, partitions: 300, perSecond: 2000 } as const;
 const LARGE = { producer: 'librdkafka', partitions: 6, recordBytes: 20_000, lingerMs: 0 } as const;
 
-/** The points of the plot. */
-export const CURVE = [500, 2000, 8000, 16_000].map(
+const JAVA_LOADS = [500, 2000, 8000, 16_000].map(
   perSecond => ({ ...SMALL, id: `java-${perSecond}`, producer: 'Java', perSecond }) as const,
 );
 
+/** The points of the plot. */
+export const CURVE = JAVA_LOADS.map(load => ({ ...load, id: `one-${load.id}`, nodes: 1 }) as const);
+
 export const LOADS: readonly SteadyLoad[] = [
+  { ...SMALL, id: 'one-small', nodes: 1 },
+  { ...SMALL, id: 'one-kafkajs', nodes: 1, producer: 'kafkajs', lingerMs: 0 },
+  ...CURVE,
+  { ...SMALL, id: 'light', perSecond: 50 },
+  { ...SMALL, id: 'light-kafkajs', producer: 'kafkajs', lingerMs: 0, perSecond: 50 },
+  { ...SMALL, id: 'light-java', producer: 'Java', perSecond: 50 },
   SMALL,
   { ...SMALL, id: 'small-kafkajs', producer: 'kafkajs', lingerMs: 0 },
-  ...CURVE,
+  ...JAVA_LOADS,
   { ...WIDE, id: 'wide-500', perSecond: 500 },
   { ...WIDE, id: 'wide' },
   { ...WIDE, id: 'wide-slow', fsyncMs: 2 },
@@ -69,6 +79,7 @@ export function describeLoad(load: SteadyLoad): string {
       ? `${load.inFlight?.toLocaleString('en')} in flight`
       : `${load.perSecond.toLocaleString('en')}/s`;
   return [
+    ...(load.nodes === 1 ? ['one node'] : []),
     `${amount} × ${load.recordBytes / 1000} KB`,
     `${load.partitions} partitions`,
     load.producer,

@@ -1,5 +1,5 @@
 import { CURVE } from './loads.ts';
-import type { Results } from './results.ts';
+import { isSaturated, medianOf, type Results } from './results.ts';
 
 const AREA = { left: 60, right: 600, top: 60, bottom: 300 };
 const STYLES = [
@@ -7,7 +7,7 @@ const STYLES = [
   'stroke="#bc4c00" stroke-dasharray="7 4"',
   'stroke="#57606a" stroke-dasharray="2 3"',
 ];
-const TITLE = 'p99 latency in ms: 1 KB records, 6 partitions, 3 replicas, Java producer';
+const TITLE = 'p99 latency in ms: 1 KB records, 6 partitions, one node, Java producer';
 const TICKS_MS = [0.1, 1, 10, 100, 1000, 10_000, 100_000].flatMap(power => [power, 2 * power, 5 * power]);
 
 /** Maps the range of `ticks` to pixels, logarithmically. */
@@ -20,12 +20,12 @@ function scale(ticks: readonly number[], from: number, to: number): (value: numb
 const label = (x: number, y: number, anchor: string, text: string | number): string =>
   `<text x="${x}" y="${y}" text-anchor="${anchor}">${text.toLocaleString('en')}</text>`;
 
-/** An SVG image of p99 against load; undefined if none of its points was measured. */
+/** An SVG image of p99 against load, without saturated loads; undefined if no point remains. */
 export function plotOf({ rows }: Results, engines: readonly string[]): string | undefined {
   const curves = engines.map(engine =>
     CURVE.flatMap(({ id, perSecond }) => {
-      const ms = rows[id]?.[engine]?.p99Ms;
-      return ms === undefined ? [] : [{ perSecond, ms }];
+      const ms = medianOf(rows[id]?.[engine], 'p99Ms');
+      return ms === undefined || isSaturated(engines.map(each => rows[id]![each])) ? [] : [{ perSecond, ms }];
     }),
   );
   const all = curves.flat().map(({ ms }) => ms);

@@ -1,6 +1,7 @@
 /* The rows of a single node: empty at first, and then with full segments. */
 import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
+import { mkdtempSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient, createTopic, leadersOf } from '../../../harness/own_client.ts';
@@ -11,7 +12,7 @@ import { buildBatch } from '../../../src/records/build_batch.ts';
 import { BenchCluster } from '../clusters/bench_cluster.ts';
 import { expectNoError, okay, Reader } from '../clusters/own_load.ts';
 import { BATCHES, FULL_PARTITIONS, FULL_TOPIC, fillPartitions } from './full_segments.ts';
-import { measure, type Run } from './results.ts';
+import { measure, type Row, type Run } from './results.ts';
 import { warmUp } from './warm_up.ts';
 
 export const STORAGE_ROWS = ['empty', 'full'];
@@ -29,11 +30,23 @@ interface Target {
 
 export async function measureStorageRows(run: Run): Promise<void> {
   if (!STORAGE_ROWS.some(id => run.wants(id))) return;
-  const folder = path.join(run.folder, 'storage');
+  const rows = new Map<string, Row>();
+  for (let round = 0; round < run.runs; round++) {
+    await measureNode({
+      ...run,
+      note: (id, row) => rows.set(id, { ...row, runs: [...(rows.get(id)?.runs ?? []), ...row.runs] }),
+    });
+  }
+  for (const [id, row] of rows) run.note(id, row);
+}
+
+/** Notes one run of each row. */
+async function measureNode(run: Run): Promise<void> {
+  const folder = mkdtempSync(path.join(run.folder, 'storage-'));
   const cluster = await BenchCluster.start(run.engine, 1, { folder });
   const client = createClient();
   const note = (id: string, title: string, value: number, unit: 'ms' | 'MB') =>
-    run.note(id, { title, value, unit });
+    run.note(id, { title, runs: [{ value }], unit });
   try {
     note('empty-start', 'one empty node: start', 1000 * cluster.startTimes.readySeconds, 'ms');
     await sleep(1000);
@@ -93,7 +106,7 @@ async function repeat(run: Run, cluster: BenchCluster, operation: () => Promise<
     minSeconds: run.engine.name === 'Kafka' ? 10 : 0,
     maxSeconds: run.maxWarmUpSeconds,
   });
-  return { ...(await sample(run.seconds / 2)), warmUp: warmed };
+  return { runs: [await sample(run.seconds / 2)], warmUp: warmed };
 }
 
 function readerOf({ client, cluster, topicId }: Target, partitions: readonly number[]): Reader {
