@@ -192,9 +192,13 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
   {
     name: "librdkafka keeps a deleted topic's leaders",
     clients: ['librdkafka'],
-    kinds: ['producer stands still'],
-    when: outcome => isAt(outcome, NEW_LOGS) && outcome.brokers > 1,
-    evidence: 'Seed 1',
+    kinds: ['producer stands still', 'send failed'],
+    when: outcome =>
+      isAt(outcome, NEW_LOGS) &&
+      outcome.brokers > 1 &&
+      (outcome.kind !== 'send failed' ||
+        (outcome.service.habits.includes('short-delivery') && outcome.detail.includes('Message timed out'))),
+    evidence: 'Seed 1. With a short delivery timeout, the waiting records expire: seed 328',
   },
   {
     name: "sarama keeps a deleted topic's number of partitions",
