@@ -16,7 +16,7 @@ export function olderNodes({ brokers, votingControllers }: ClusterImage): Health
       status: 'green',
       what: 'FeaturesHeldBack',
       count: ids.length,
-      text: `${nodes} ${listed(ids, MOST_SUBJECTS)} ${run} a release that lacks features, which therefore stay off in the whole cluster: ${features.join('; ')}. Upgrade or remove ${them}.`,
+      text: `${nodes} ${listed(ids, MOST_SUBJECTS)} ${run} a release that lacks features which need every node: ${features.join('; ')}. Upgrade or remove ${them}.`,
       subjects: ids.slice(0, MOST_SUBJECTS),
       command: 'odradek broker list',
     },

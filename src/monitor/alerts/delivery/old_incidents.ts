@@ -10,7 +10,7 @@ export function oldIncidents(
 ): readonly Notification[] {
   return rules.map(({ name: alertname, severity }) => {
     const labels = { alertname, severity };
-    const summary = `This node was upgraded and now sends ${alertname} under a new incident key. If the alert still fires, it arrives as a new incident.`;
+    const summary = `This node now sends ${alertname} under a new incident key. If the alert still fires, it arrives as a new incident.`;
     return {
       groupKey: `{}:{alertname="${alertname}", severity="${severity}"}`,
       groupLabels: labels,
