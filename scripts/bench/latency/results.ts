@@ -77,9 +77,9 @@ const valuesOf = (row: Row | undefined, key: keyof Figures): number[] =>
 export const medianOf = (row: Row | undefined, key: keyof Figures): number | undefined =>
   median(valuesOf(row, key));
 
-/** Whether one of the engines left too little of the CPU idle for a comparison of latencies. */
+/** Whether one of the engines left too little of the CPU idle for a comparison of latencies. A lone engine is not compared. */
 export const isSaturated = (rows: readonly (Row | undefined)[]): boolean =>
-  rows.some(row => (medianOf(row, 'idlePercent') ?? 100) < MIN_IDLE_PERCENT);
+  rows.length > 1 && rows.some(row => (medianOf(row, 'idlePercent') ?? 100) < MIN_IDLE_PERCENT);
 
 /** The median and the range for each engine. A median is bold if all its runs beat all runs of the other engines. */
 function cellOf(rows: readonly (Row | undefined)[], key: keyof Figures, better?: 'less' | 'more'): string {
