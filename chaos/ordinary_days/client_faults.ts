@@ -221,9 +221,9 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     name: '@platformatic/kafka takes committed records for aborted records',
     clients: ['platformatic'],
     kinds: ['skipped'],
-    // Compaction leaves at most eight committed records of the transactions in these logs.
+    // Compaction leaves six committed records of the transactions in these logs.
     when: ({ occasion, detail }) =>
-      (occasion === 'restored' || occasion === 'mirrored') && /^[1-8], first inner/.test(detail),
+      (occasion === 'restored' || occasion === 'mirrored') && /^[1-6], first inner/.test(detail),
     evidence:
       "consumer.js ends an aborted transaction at its producer's last abort marker in the response. A copy made during compaction can have a later marker without records. Traced in the log of seed 379. On Kafka, an abort, a commit and an abort without records hide the committed record",
   },

@@ -114,9 +114,14 @@ async function copied(
   try {
     const contents = await compacted(source, topic, writer => transactions(writer).then(() => table(writer)));
     await copy(source);
-    await persist(`The copy of ${topic}`, async () =>
-      assert.equal((await stage.read([topic])).at(-1)?.offset, contents.due.at(-1)!.offset),
-    );
+    await persist(`The copy of ${topic}`, async () => {
+      const offsets = (await stage.read([topic])).map(({ offset }) => offset);
+      assert.equal(offsets.at(-1), contents.due.at(-1)!.offset);
+      assert.deepEqual(
+        contents.due.filter(({ offset }) => !offsets.includes(offset)),
+        [],
+      );
+    });
     return contents;
   } finally {
     await source.nodes.close();

@@ -95,9 +95,27 @@ test('@platformatic/kafka may skip only the records of transactions in a copied 
     { service: KAFKAJS },
     { occasion: 'aborted' },
     { detail: '2, first k0=909 at restored-0@933' },
-    { detail: '12, first inner0=377 at restored-0@393' },
+    { detail: '7, first inner0=377 at restored-0@393' },
   ] as const)
     assert.equal(explain({ ...skipped, ...change }), undefined, JSON.stringify(change));
+});
+
+test("librdkafka's sends to a recreated topic may expire only by a short timeout, and on several brokers", () => {
+  const service: ServicePlan = { ...KAFKAJS, client: 'librdkafka', habits: ['short-delivery'] };
+  const expired = outcome({
+    kind: 'send failed',
+    service,
+    occasion: 'new-topic',
+    detail: 'Local: Message timed out',
+  });
+  assert.ok(explain(expired));
+  for (const change of [
+    { brokers: 1 },
+    { occasion: 'deploy' },
+    { detail: 'Local: Unknown partition' },
+    { service: { ...service, habits: [] } },
+  ] as const)
+    assert.equal(explain({ ...expired, ...change }), undefined, JSON.stringify(change));
 });
 
 test('a crash is excused only by the error that caused it', () => {
