@@ -53,10 +53,21 @@ interface LostTime {
   readonly hostSeconds: number;
 }
 
-/** @param stat the text of Linux's `/proc/stat` */
-export function lostTime(stat = fs.readFileSync('/proc/stat', 'utf8')): LostTime {
-  const fields = stat.split(/\s+/);
-  return { diskSeconds: Number(fields[5]) / TICKS_A_SECOND, hostSeconds: Number(fields[8]) / TICKS_A_SECOND };
+/** The ticks of all cores since the boot. @param stat the text of Linux's `/proc/stat` */
+function ticksOf(stat = fs.readFileSync('/proc/stat', 'utf8')) {
+  const ticks = stat.split(/\s+/, 9).slice(1).map(Number);
+  return { all: ticks.reduce((sum, each) => sum + each), idle: ticks[3]!, disk: ticks[4]!, host: ticks[7]! };
+}
+
+export function lostTime(stat?: string): LostTime {
+  const { disk, host } = ticksOf(stat);
+  return { diskSeconds: disk / TICKS_A_SECOND, hostSeconds: host / TICKS_A_SECOND };
+}
+
+/** The time of all cores, and the part of it in which they were idle or waited for a disk. */
+export function machineTicks(stat?: string): { all: number; idle: number } {
+  const { all, idle, disk } = ticksOf(stat);
+  return { all, idle: idle + disk };
 }
 
 function residentMbOf(pid: string): number {
@@ -128,10 +139,4 @@ function rowsOfPs(): ProcessRow[] {
         residentMb: Number(rss) / 1024,
       };
     });
-}
-
-/** The time of all cores since the boot, and the part of it in which they were idle or waited for a disk. */
-export function machineTicks(stat = fs.readFileSync('/proc/stat', 'utf8')): { all: number; idle: number } {
-  const ticks = stat.split(/\s+/, 9).slice(1).map(Number);
-  return { all: ticks.reduce((sum, each) => sum + each), idle: ticks[3]! + ticks[4]! };
 }
