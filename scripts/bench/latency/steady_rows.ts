@@ -74,7 +74,6 @@ async function withBench<Result>(
     await producers.stop();
     // The last node of a quorum would wait for a controller.
     await cluster.stop('SIGKILL');
-    fs.rmSync(path.join(folder, 'nodes'), { recursive: true });
   }
 }
 
