@@ -31,6 +31,13 @@ const hasRetriedByRight = (outcome: Outcome) =>
   outcome.retries.length > 0 &&
   (isAt(outcome, OUTAGES) || !outcome.retries.some(reason => reason.includes('in-sync replicas')));
 
+/** Whether a stopped broker has refused kafka-python, while no running broker had ended its connection. */
+function hasAskedStoppedBroker({ detail, stoppedBrokers = [], brokers }: Outcome): boolean {
+  const [, address = '', connections] =
+    /ECONNREFUSED from (\S+) in the coordinator's look-up, with connections to (\d+)/.exec(detail) ?? [];
+  return stoppedBrokers.includes(address) && Number(connections) >= brokers - stoppedBrokers.length;
+}
+
 const CLIENT_FAULTS: readonly ClientFault[] = [
   {
     name: 'a retry without idempotence',
@@ -130,10 +137,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     name: 'kafka-python reports a refused connection during an outage',
     clients: ['kafka-python'],
     kinds: ['consumer error'],
-    when: outcome =>
-      outcome.detail.includes('ECONNREFUSED') &&
-      isAt(outcome, BROKER_DOWN) &&
-      (outcome.brokers === 1 || isAt(outcome, ['outage'])),
+    when: outcome => hasAskedStoppedBroker(outcome) && (outcome.brokers === 1 || isAt(outcome, ['outage'])),
     evidence:
       'After a failed look-up of the coordinator, ensure_coordinator_ready_async refreshes the metadata, and does not catch its failure. On Kafka, 13 of 16 consumers raised it when all brokers were killed. If one runs and has a fetch in flight, the client may still ask a dead broker: seed 204',
   },
@@ -194,11 +198,12 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     clients: ['librdkafka'],
     kinds: ['producer stands still', 'send failed'],
     when: outcome =>
-      isAt(outcome, NEW_LOGS) &&
-      outcome.brokers > 1 &&
+      isAt(outcome, ['new-topic']) &&
+      outcome.hasStaleLeaders === true &&
       (outcome.kind !== 'send failed' ||
         (outcome.service.habits.includes('short-delivery') && outcome.detail.includes('Message timed out'))),
-    evidence: 'Seed 1. With a short delivery timeout, the waiting records expire: seed 328',
+    evidence:
+      'It ignores metadata whose leader epoch is below that of the deleted topic. Seed 1. With a short delivery timeout, the waiting records expire: seed 328',
   },
   {
     name: "sarama keeps a deleted topic's number of partitions",

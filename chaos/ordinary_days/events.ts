@@ -45,11 +45,8 @@ export async function createTopics(scene: Scene): Promise<void> {
   await scene.stage.untilInSync(topicsOf(scene));
 }
 
-async function restart(scene: Scene, choice: number, how: 'stop' | 'kill' = 'stop'): Promise<void> {
-  const broker = brokerOf(scene, choice);
-  await broker[how]();
-  await broker.start();
-}
+const restart = (scene: Scene, choice: number, how: 'stop' | 'kill' = 'stop'): Promise<void> =>
+  scene.stage.restart([brokerOf(scene, choice)], how);
 
 async function rollingRestart(scene: Scene, choice: number): Promise<void> {
   for (const { id } of scene.stage.nodes.brokers) {
@@ -143,9 +140,7 @@ export const EVENTS: Readonly<Record<Event, (scene: Scene, choice: number) => Pr
   /** All brokers are down, or all but one. */
   async outage(scene, choice) {
     const down = scene.stage.nodes.brokers.filter(broker => broker !== survivorOf(scene, choice));
-    await Promise.all(down.map(broker => broker.kill()));
-    await sleep(OUTAGE_MS);
-    await Promise.all(down.map(broker => broker.start()));
+    await scene.stage.restart(down, 'kill', OUTAGE_MS);
   },
 
   /** A broker is down, and the topics need all three replicas. */
@@ -155,9 +150,7 @@ export const EVENTS: Readonly<Record<Event, (scene: Scene, choice: number) => Pr
         await scene.stage.command(`config set topic/${topic} min.insync.replicas=${count}`);
     };
     await require(3);
-    await brokerOf(scene, choice).stop();
-    await sleep(OUTAGE_MS);
-    await brokerOf(scene, choice).start();
+    await scene.stage.restart([brokerOf(scene, choice)], 'stop', OUTAGE_MS);
     await untilWhole(scene);
     await require(2);
   },

@@ -31,6 +31,10 @@ export interface Finding {
   readonly detail: string;
   /** Whether it came when the event had long been over. */
   readonly isAfter?: boolean;
+  /** For an error of a consumer: the addresses of the brokers that the operator had stopped when it came. */
+  readonly stoppedBrokers?: readonly string[];
+  /** Whether the producer's records have waited, and only for brokers that don't lead their partitions. */
+  readonly hasStaleLeaders?: boolean;
 }
 
 export interface Outcome extends Finding {

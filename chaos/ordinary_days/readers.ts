@@ -26,8 +26,10 @@ export class Readers {
   /** The highest offset that is processed or reported as missed, by partition. */
   readonly #positions = new Map<string, number>();
   readonly #errors: Finding[] = [];
+  readonly #stoppedBrokers: ReadonlySet<string>;
 
-  constructor(command: Command, logPaths: readonly string[]) {
+  constructor(command: Command, logPaths: readonly string[], stoppedBrokers: ReadonlySet<string>) {
+    this.#stoppedBrokers = stoppedBrokers;
     this.programs = logPaths.map(logPath => {
       const program: Program = new Program(command, logPath, (event, text) =>
         this.#heard(program, event, text),
@@ -37,7 +39,8 @@ export class Readers {
   }
 
   #heard(by: Program, event: string, text: string): void {
-    if (event === 'error' || event === 'exited') this.#errors.push({ kind: 'consumer error', detail: text });
+    if (event === 'error' || event === 'exited')
+      this.#errors.push({ kind: 'consumer error', detail: text, stoppedBrokers: [...this.#stoppedBrokers] });
     if (event !== 'processed') return;
     const record = parseRecord(text);
     this.#processed.push({ ...record, by });

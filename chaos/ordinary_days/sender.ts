@@ -22,6 +22,8 @@ export class Sender {
   readonly pending = new Set<string>();
   /** The reasons of the client's retries. */
   readonly retries = new Set<string>();
+  /** `TOPIC-PARTITION BROKER` for the leaders that the client has waited for, if it tells of that. */
+  readonly waits = new Set<string>();
   /** A send that fails after this time no longer fails because of the latest event. */
   calmFromMs = Number.POSITIVE_INFINITY;
   readonly #hasKeys: boolean;
@@ -63,6 +65,7 @@ export class Sender {
   #heard(event: string, text: string): void {
     const [, value = '', rest = ''] = /^(\S*) ?(.*)/.exec(text)!;
     if (event === 'retried') this.retries.add(text);
+    if (event === 'waits') this.waits.add(text);
     if (event === 'exited') this.pending.clear();
     if (event === 'error' || event === 'exited') this.#errors.push({ kind: 'producer error', detail: text });
     if (event === 'acknowledged' && this.pending.delete(value))

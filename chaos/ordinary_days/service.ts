@@ -61,7 +61,7 @@ export class Service {
     const logPaths = Array.from({ length: size }, (_, at) =>
       join(this.#stage.folder, `${group}-consumer${at}.log`),
     );
-    return new Readers(this.#commandOf('consumer', topics, group), logPaths);
+    return new Readers(this.#commandOf('consumer', topics, group), logPaths, this.#stage.stoppedBrokers);
   }
 
   get #maySend(): boolean {
@@ -119,7 +119,24 @@ export class Service {
       count = stored.length;
       await readers.untilPast(stored, PATIENCE_MS);
     }
-    return [...sender.judge(stored), ...readers.judge(topics, stored)];
+    const hasStaleLeaders = await this.#hasStaleLeaders();
+    return [
+      ...sender.judge(stored).map(finding => ({ ...finding, hasStaleLeaders })),
+      ...readers.judge(topics, stored),
+    ];
+  }
+
+  /** Judges the producer's waits since the last call. */
+  async #hasStaleLeaders(): Promise<boolean> {
+    const waits = [...this.sender.waits];
+    this.sender.waits.clear();
+    if (waits.length === 0) return false;
+    const stale = (await this.#stage.partitions(this.topics)).flatMap(({ topic, partition, leader }) =>
+      this.#stage.nodes.brokers
+        .filter(({ id }) => id !== leader)
+        .map(({ id }) => `${topic}-${partition} ${id}`),
+    );
+    return waits.every(each => stale.includes(each));
   }
 
   /** Restarts the programs that have not recovered, as their team would. So each event meets a working service. */

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { Cluster } from '../../harness/cluster.ts';
 import { persist, runCommand } from '../../harness/commands.ts';
@@ -40,7 +41,7 @@ interface PartitionState {
   readonly isr: readonly number[];
 }
 
-type Broker = Pick<testing.TestBroker, 'id' | 'start' | 'stop' | 'kill'>;
+type Broker = Pick<testing.TestBroker, 'id' | 'address' | 'start' | 'stop' | 'kill'>;
 
 interface Nodes {
   readonly address: string;
@@ -78,6 +79,7 @@ async function startProcesses(
     address: cluster.address,
     brokers: cluster.nodes.map(node => ({
       id: node.id,
+      address: `${node.place.host}:${node.place.port}`,
       start: () => node.start(),
       stop: () => node.end('SIGTERM'),
       kill: () => node.end('SIGKILL'),
@@ -117,6 +119,8 @@ export class Stage {
   readonly build: Build;
   readonly folder: string;
   readonly nodes: Nodes;
+  /** The addresses of the brokers from the beginning of their stop until they are ready again. */
+  readonly stoppedBrokers = new Set<string>();
 
   static async start(build: Build, options: StageOptions): Promise<Stage> {
     const nodes = await (options.isInTest === true ? startInTest : startProcesses)(build, options);
@@ -127,6 +131,16 @@ export class Stage {
     this.build = build;
     this.folder = folder;
     this.nodes = nodes;
+  }
+
+  /** Stops or kills the brokers, and starts them again after `downMs`. */
+  async restart(brokers: readonly Broker[], how: 'stop' | 'kill', downMs = 0): Promise<void> {
+    for (const { address } of brokers) this.stoppedBrokers.add(address);
+    await Promise.all(brokers.map(broker => broker[how]()));
+    await sleep(downMs);
+    await Promise.all(
+      brokers.map(broker => broker.start().then(() => this.stoppedBrokers.delete(broker.address))),
+    );
   }
 
   /** Runs `odradek LINE`, which changes something. @param more arguments that may contain spaces */

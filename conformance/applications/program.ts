@@ -9,6 +9,7 @@
  *                writes   acknowledged VALUE PLACE
  *                         failed VALUE REASON
  *                         retried REASON                   if its client tells of that
+ *                         waits TOPIC-PARTITION BROKER     likewise: records have waited for seconds for that leader
  *     a consumer reads    seek TOPIC PARTITION OFFSET
  *                         stop
  *                writes   processed VALUE TOPIC PARTITION OFFSET

@@ -100,22 +100,44 @@ test('@platformatic/kafka may skip only the records of transactions in a copied 
     assert.equal(explain({ ...skipped, ...change }), undefined, JSON.stringify(change));
 });
 
-test("librdkafka's sends to a recreated topic may expire only by a short timeout, and on several brokers", () => {
+test("librdkafka's sends to a recreated topic may expire only by a short timeout, and at stale leaders", () => {
   const service: ServicePlan = { ...KAFKAJS, client: 'librdkafka', habits: ['short-delivery'] };
   const expired = outcome({
     kind: 'send failed',
     service,
     occasion: 'new-topic',
     detail: 'Local: Message timed out',
+    hasStaleLeaders: true,
   });
   assert.ok(explain(expired));
   for (const change of [
-    { brokers: 1 },
+    { hasStaleLeaders: false },
+    { kind: 'producer stands still', hasStaleLeaders: false },
     { occasion: 'deploy' },
+    { occasion: 'restore' },
     { detail: 'Local: Unknown partition' },
     { service: { ...service, habits: [] } },
   ] as const)
     assert.equal(explain({ ...expired, ...change }), undefined, JSON.stringify(change));
+});
+
+test("kafka-python's refused connection is excused only at a stopped broker, while it is connected to all others", () => {
+  const refused = outcome({
+    kind: 'consumer error',
+    service: { ...KAFKAJS, client: 'kafka-python' },
+    occasion: 'outage',
+    detail: "111 ECONNREFUSED from host:1 in the coordinator's look-up, with connections to 1 brokers",
+    stoppedBrokers: ['host:1', 'host:2'],
+  });
+  assert.ok(explain(refused));
+  for (const change of [
+    { stoppedBrokers: ['host:2', 'host:3'] },
+    { stoppedBrokers: [] },
+    { detail: refused.detail.replace('to 1', 'to 0') },
+    { detail: refused.detail.replace("the coordinator's look-up", 'another task') },
+    { occasion: 'restart' },
+  ] as const)
+    assert.equal(explain({ ...refused, ...change }), undefined, JSON.stringify(change));
 });
 
 test('a crash is excused only by the error that caused it', () => {

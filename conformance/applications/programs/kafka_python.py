@@ -1,6 +1,7 @@
 """A service with kafka-python. ../program.ts describes its arguments and lines."""
 
 import logging
+import traceback
 
 import python_program as program
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
@@ -32,6 +33,17 @@ def produce():
             say("failed", value, error)
 
 
+def describe(error, consumer):
+    """The text of a refused connection names no address, so this adds it, the caller, and the open connections."""
+    frames = {frame.f_code.co_name: frame for frame, _ in traceback.walk_tb(error.__traceback__)}
+    if "sock_connect" not in frames:
+        return error
+    host, port = frames["sock_connect"].f_locals["sockaddr"][:2]
+    task = "the coordinator's look-up" if "ensure_coordinator_ready_async" in frames else "another task"
+    connected = [node for node, each in dict(consumer._manager._conns).items() if each.connected and isinstance(node, int)]
+    return f"{error} from {host}:{port} in {task}, with connections to {len(connected)} brokers"
+
+
 def consume():
     consumer = KafkaConsumer(
         *program.topics,
@@ -50,7 +62,7 @@ def consume():
             if batches and "manual-commits" in program.habits:
                 consumer.commit()
         except KafkaError as error:
-            say("error", error)
+            say("error", describe(error, consumer))
 
     program.consume(poll, lambda topic, partition, offset: consumer.seek(TopicPartition(topic, partition), offset))
     consumer.close()

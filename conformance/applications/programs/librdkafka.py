@@ -1,5 +1,6 @@
 """A service with librdkafka. ../program.ts describes its arguments and lines."""
 
+import json
 import os
 import threading
 
@@ -17,6 +18,7 @@ CONSUMER_HABITS = {
     "consumer-protocol": {"group.protocol": "consumer"},
 }
 ANY_PARTITION = -1
+STATISTICS_MS = 5_000
 
 settings = {"bootstrap.servers": program.bootstrap}
 for name in program.settings_files:
@@ -30,16 +32,44 @@ def report(error):
         os._exit(1)
 
 
+class Waits:
+    """Finds the partitions whose records are queued or sent again in two reports in a row, and never acknowledged."""
+
+    def __init__(self):
+        self.acknowledged = set()
+        self.sent = {}
+        self.waiting = set()
+
+    def report(self, statistics):
+        before, self.waiting = self.waiting, set()
+        for name, topic in json.loads(statistics)["topics"].items():
+            for number, partition in topic["partitions"].items():
+                place = f"{name}-{number}"
+                queued = partition["msgq_cnt"] + partition["xmit_msgq_cnt"] + partition["msgs_inflight"]
+                if (queued > 0 or partition["txmsgs"] > self.sent.get(place, 0)) and place not in self.acknowledged:
+                    self.waiting.add(f"{place} {partition['leader']}")
+                self.sent[place] = partition["txmsgs"]
+        self.acknowledged.clear()
+        for each in before & self.waiting:
+            say("waits", each)
+
+
+waits = Waits()
+
+
 def delivered(error, record):
     value = record.value().decode()
     if error is None:
-        say("acknowledged", value, f"{record.topic()}-{record.partition()}@{record.offset()}")
+        place = f"{record.topic()}-{record.partition()}"
+        waits.acknowledged.add(place)
+        say("acknowledged", value, f"{place}@{record.offset()}")
     else:
         say("failed", value, error.str())
 
 
 def produce():
-    producer = Producer({**settings, **program.settings_for(PRODUCER_HABITS)})
+    reports = {"statistics.interval.ms": STATISTICS_MS, "stats_cb": waits.report}
+    producer = Producer({**settings, **reports, **program.settings_for(PRODUCER_HABITS)})
 
     def poll():
         while True:
