@@ -282,9 +282,9 @@ export interface ClusterClock {
   /** The current date of the brokers. */
   now(): Date;
   /**
-   * Moves the date of the brokers forward, runs retention, compaction and the expiry of offsets once, and moves the
-   * date back, because clients use the real date in their records. Sessions and request timeouts are not affected.
-   * With `clock: 'cumulative'` the date stays ahead.
+   * Moves the date of the brokers forward, runs retention, compaction and the expiry of offsets and transactions once,
+   * and moves the date back, because clients use the real date in their records. Sessions and request timeouts are
+   * not affected. With `clock: 'cumulative'` the date stays ahead.
    */
   advance(by: Duration): Promise<void>;
 }
