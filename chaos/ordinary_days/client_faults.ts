@@ -31,7 +31,7 @@ const hasRetriedByRight = (outcome: Outcome) =>
   outcome.retries.length > 0 &&
   (isAt(outcome, OUTAGES) || !outcome.retries.some(reason => reason.includes('in-sync replicas')));
 
-/** Whether a stopped broker has refused kafka-python, while no running broker had ended its connection. */
+/** Whether a stopped broker has refused kafka-python, while it is connected to every running broker. */
 function hasAskedStoppedBroker({ detail, stoppedBrokers = [], brokers }: Outcome): boolean {
   const [, address = '', connections] =
     /ECONNREFUSED from (\S+) in the coordinator's look-up, with connections to (\d+)/.exec(detail) ?? [];

@@ -112,6 +112,7 @@ export const EVENTS: Readonly<Record<Event, (scene: Scene, choice: number) => Pr
   /** The topics are deleted and created again. A running consumer would keep its old position, with any broker. */
   'new-topic': scene =>
     withoutConsumers(scene, async () => {
+      for (const service of scene.services) await service.noteLeaders();
       await scene.stage.command(`topic delete ${topicsOf(scene).join(' ')} --execute`);
       for (const service of scene.services) service.forget();
       await createTopics(scene);

@@ -5,8 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientName } from '../../conformance/applications/clients.ts';
 import type { Command } from '../../harness/children.ts';
 import { TaskSlots } from '../../src/model/tasks/task_slots.ts';
+import { placeOf } from '../../src/testing/chaos/compare.ts';
 import { createTopics, EVENTS, QUIET_WEEK_SETTINGS, type Scene, untilWhole } from './events.ts';
-import { type Finding, type Outcome, titleOf } from './outcome.ts';
+import { type Finding, isLoss, type Outcome, titleOf } from './outcome.ts';
 import { type Contents, PASTS, settingsFor } from './pasts.ts';
 import { type Day, type Event, OUTAGES, type Past, type Step } from './plan.ts';
 import { Service } from './service.ts';
@@ -152,11 +153,16 @@ class LiveDay {
     readers.kill();
     for (const [past, { due, optional }] of logs) {
       const aborted = [...due, ...optional].filter(each => each.isAborted);
-      this.#note(
-        service,
-        past,
-        readers.judge([past], visible(due), { optional: visible(optional), aborted }),
-      );
+      const findings = readers.judge([past], visible(due), { optional: visible(optional), aborted });
+      this.#note(service, past, findings);
+      if (findings.some(isLoss)) await this.#requireServed(past, due);
     }
+  }
+
+  /** A client is to blame for skipped records only if the brokers still serve them as committed. */
+  async #requireServed(past: Past, due: Contents['due']): Promise<void> {
+    const served = new Set((await this.#scene.stage.read([past], '--read-committed')).map(placeOf));
+    const missing = due.find(each => !each.isAborted && !served.has(placeOf(each)));
+    if (missing !== undefined) throw new Error(`The committed record at ${placeOf(missing)} is not served`);
   }
 }

@@ -33,7 +33,7 @@ export interface Finding {
   readonly isAfter?: boolean;
   /** For an error of a consumer: the addresses of the brokers that the operator had stopped when it came. */
   readonly stoppedBrokers?: readonly string[];
-  /** Whether the producer's records have waited, and only for brokers that don't lead their partitions. */
+  /** Whether the producer's records have waited, and only for the leaders of a deleted topic with higher leader epochs. */
   readonly hasStaleLeaders?: boolean;
 }
 

@@ -115,7 +115,7 @@ async function copied(
     const contents = await compacted(source, topic, writer => transactions(writer).then(() => table(writer)));
     await copy(source);
     await persist(`The copy of ${topic}`, async () => {
-      const offsets = (await stage.read([topic])).map(({ offset }) => offset);
+      const offsets = (await stage.read([topic], '--read-committed')).map(({ offset }) => offset);
       assert.equal(offsets.at(-1), contents.due.at(-1)!.offset);
       assert.deepEqual(
         contents.due.filter(({ offset }) => !offsets.includes(offset)),

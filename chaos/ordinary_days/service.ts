@@ -2,12 +2,13 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withHabits } from '../../conformance/applications/clients.ts';
 import type { Command } from '../../harness/children.ts';
+import { partitionOf } from '../../src/testing/chaos/compare.ts';
 import { until } from '../until.ts';
 import type { Finding } from './outcome.ts';
 import type { ServicePlan } from './plan.ts';
 import { Readers } from './readers.ts';
 import { Sender } from './sender.ts';
-import type { Stage } from './stage.ts';
+import type { PartitionState, Stage } from './stage.ts';
 
 /** A client stands still if it makes no progress for this time. It is above the default timeouts of sessions and rebalances. */
 const PATIENCE_MS = 130_000;
@@ -27,6 +28,7 @@ export class Service {
   readonly readers: Readers;
   readonly #command: Command;
   readonly #stage: Stage;
+  #deleted: readonly PartitionState[] = [];
   #traffic: NodeJS.Timeout | undefined;
 
   constructor(plan: ServicePlan, { command, stage }: { readonly command: Command; readonly stage: Stage }) {
@@ -126,16 +128,23 @@ export class Service {
     ];
   }
 
+  /** To be called before the topics are deleted. */
+  async noteLeaders(): Promise<void> {
+    this.#deleted = await this.#stage.partitions(this.topics);
+  }
+
   /** Judges the producer's waits since the last call. */
   async #hasStaleLeaders(): Promise<boolean> {
     const waits = [...this.sender.waits];
     this.sender.waits.clear();
     if (waits.length === 0) return false;
-    const stale = (await this.#stage.partitions(this.topics)).flatMap(({ topic, partition, leader }) =>
-      this.#stage.nodes.brokers
-        .filter(({ id }) => id !== leader)
-        .map(({ id }) => `${topic}-${partition} ${id}`),
-    );
+    const stale = (await this.#stage.partitions(this.topics)).flatMap(now => {
+      const old = this.#deleted.find(each => partitionOf(each) === partitionOf(now));
+      if (old === undefined || old.leaderEpoch <= now.leaderEpoch) return [];
+      // The client may have missed the last elections of the deleted topic.
+      const others = this.#stage.nodes.brokers.filter(({ id }) => id !== now.leader);
+      return others.map(({ id }) => `${partitionOf(now)} ${id}`);
+    });
     return waits.every(each => stale.includes(each));
   }
 

@@ -33,10 +33,11 @@ export function parseRecord(line: string): StoredRecord {
   return { topic: topic!, partition: Number(partition), offset: Number(offset), value: value || '-' };
 }
 
-interface PartitionState {
+export interface PartitionState {
   readonly topic: string;
   readonly partition: number;
   readonly leader: number;
+  readonly leaderEpoch: number;
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
 }
@@ -152,11 +153,12 @@ export class Stage {
     return JSON.parse(await runCommand([...line.split(' '), '-o', 'json', '-B', this.nodes.address]));
   }
 
-  /** All records of the topics, also those of aborted transactions. */
-  async read(topics: readonly string[]): Promise<StoredRecord[]> {
+  /** All records of the topics; by default also those of aborted transactions. */
+  async read(topics: readonly string[], ...options: '--read-committed'[]): Promise<StoredRecord[]> {
     const text = await runCommand([
       'consume',
       ...topics,
+      ...options,
       '-e',
       '-f',
       '%v %t %p %o\\n',

@@ -3,7 +3,7 @@ import type { ChaosFault, ChaosFinding, ChaosReport, StoredRecord } from '../api
 type Place = Pick<StoredRecord, 'topic' | 'partition' | 'offset'>;
 export type Processed = Place & { readonly fault: ChaosFault | undefined };
 
-export const partitionOf = ({ partition, topic }: Place) => `${topic}-${partition}`;
+export const partitionOf = ({ partition, topic }: Omit<Place, 'offset'>) => `${topic}-${partition}`;
 export const placeOf = (place: Place): string => `${partitionOf(place)}@${place.offset}`;
 
 /**
