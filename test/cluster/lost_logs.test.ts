@@ -707,6 +707,29 @@ test('if all replicas lose their caches, the committed offsets are named and not
   assert.equal(partitionOf(world, 2).log!.endOffset, 11n);
 });
 
+test('followers whose logs end inside an accepted gap of two epochs catch up', async () => {
+  const world = await TrashWorld.start(3);
+  await world.create('orders');
+  await world.write('orders', 0, 17);
+  await stop(world, 2, 3, 4);
+  await start(world, 2, 3, 4);
+  await world.until(() => stateOf(world).isr.length === 3);
+  await world.write('orders', 17, 20);
+  await stop(world, 3, 4);
+  await world.write('orders', 20, 50);
+  await stop(world, 2);
+  diskOf(world, 2).remove(`${FOLDER}/${'14'.padStart(20, '0')}.log`);
+  await start(world, 2, 3, 4);
+  await world.time.advance(20_000);
+  assert.deepEqual(await lossesIn(world), ['2: offsets 14 to 27']);
+  await acceptAll(world);
+  await world.until(() => stateOf(world).isr.length === 3);
+  await stop(world, 2, 3);
+  await start(world, 3);
+  await world.write('orders', 50, 51);
+  assert.deepEqual(await world.read('orders'), [...numbered(0, 20), ...numbered(28, 51)]);
+});
+
 test('an accepted gap expires with the records after it', async () => {
   const world = await TrashWorld.start(1);
   const { id } = world.brokers[0]!;

@@ -7,6 +7,7 @@ import { SegmentWriter } from '../compaction/segment_writer.ts';
 import { writeFileDurably } from '../files/durable_file.ts';
 import { fillerOf, type Hole, MAX_REFRAMED_BYTES, reframed } from '../files/holes.ts';
 import { isMissingFile } from '../files/open_files.ts';
+import type { LeaderEpochs } from '../leader_epochs.ts';
 import type { LogCore } from '../log_core.ts';
 import type { Segment } from '../segments/segment.ts';
 import {
@@ -176,7 +177,7 @@ export class LogRepair {
     const isDone = await this.#attempt(async () => {
       if (core.options.owner.makeRoom?.(segment.sizeBytes) === false) return false;
       const copy = new SegmentReplacement(core).createSegment(segment.baseOffset);
-      const isCopied = await this.#attempt(() => copySegment(segment, copy, repairs));
+      const isCopied = await this.#attempt(() => copySegment(segment, copy, repairs, core.epochs));
       if (isCopied !== true || segment.file.holes !== holes) {
         copy.remove();
         if (isCopied === false) await damage.inspect(segment);
@@ -355,6 +356,7 @@ async function copySegment(
   segment: Segment,
   copy: Segment,
   repairs: ReadonlyMap<Hole, HoleBatches>,
+  epochs: LeaderEpochs,
 ): Promise<boolean | 'interrupted'> {
   const writer = new SegmentWriter(copy, COPY_BYTES);
   let from = 0;
@@ -367,7 +369,7 @@ async function copySegment(
       for (const batch of batches) writer.add(batch);
     }
     if (hole === undefined) break;
-    for await (const batch of repairs.get(hole) ?? [fillerOf(hole)]) {
+    for await (const batch of repairs.get(hole) ?? fillersOf(hole, epochs)) {
       if (batch === 'interrupted') return batch;
       writer.add(batch);
     }
@@ -377,4 +379,15 @@ async function copySegment(
   writer.flush();
   copy.endOffset = segment.endOffset;
   return true;
+}
+
+/** One filler for each leader epoch in a hole, since a follower that copies them must get the same epochs. */
+function fillersOf(hole: Hole, epochs: LeaderEpochs): RecordBatch[] {
+  const inside = epochs.entries.filter(
+    ({ startOffset }) => startOffset > hole.offset && startOffset < hole.endOffset,
+  );
+  return [{ startOffset: hole.offset, leaderEpoch: hole.leaderEpoch }, ...inside].map(
+    ({ leaderEpoch, startOffset }, at) =>
+      fillerOf({ offset: startOffset, endOffset: inside[at]?.startOffset ?? hole.endOffset, leaderEpoch }),
+  );
 }
