@@ -15,6 +15,8 @@ export interface Ledger {
   readonly name: string;
   /** The offset after the last record that a leader reported as committed. */
   committedEnd: bigint;
+  /** The highest high watermark of any replica, also before records were given up. */
+  everCommittedEnd: bigint;
   /**
    * The highest log start offset or expiry mark of any leader that `log_start/` has found rightful. A follower that ends
    * below it starts over.
@@ -67,6 +69,7 @@ export class Ledgers {
       ledger = {
         name,
         committedEnd: 0n,
+        everCommittedEnd: 0n,
         deletedEnd: 0n,
         tieredEnds: new Map(),
         epochs: [],

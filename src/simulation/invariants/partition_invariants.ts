@@ -160,6 +160,7 @@ export class PartitionInvariants {
     const { ledger } = replica;
     const before = replica.seen ?? UNSEEN;
     if (replica.seen === undefined) this.#checkReopened(node, partition, ledger);
+    ledger.everCommittedEnd = maximum(ledger.everCommittedEnd, highWatermark);
     const hasEnded = partition.log!.failure !== undefined;
     replica.seen = {
       highWatermark,
@@ -215,7 +216,7 @@ export class PartitionInvariants {
       known === undefined || truncation === undefined ? known : synced(known, truncation, ledger);
     ledger.truncations.delete(node.id);
     if (ledger.damaged.has(node.id)) this.#checkEpochExists(node, partition, ledger);
-    else this.#checkWhole(node, partition);
+    else this.#checkWhole(node, partition, ledger);
     if (known !== undefined && durable === undefined) {
       this.#options.coverage.reach('a follower dies while it deletes all its records');
       if (log!.endOffset < known) this.#options.coverage.exempts('emptied follower');
@@ -236,14 +237,15 @@ export class PartitionInvariants {
   /**
    * A log that was opened has complete batches only: what a crash has torn, and everything after it, must be gone.
    */
-  #checkWhole(node: WorldNode, { name, log, config }: Partition): void {
+  #checkWhole(node: WorldNode, { name, log, config }: Partition, ledger: Ledger): void {
     if (log!.failure !== undefined) return;
-    if (log!.recoveryReport.loss === undefined && log!.damage.losses.length === 0)
-      node.lostCaches.delete(name);
+    const { loss } = log!.recoveryReport;
+    if (loss === undefined && log!.damage.losses.length === 0) node.lostCaches.delete(name);
     const isCacheLost = () =>
       node.lostCaches.has(name) &&
+      loss!.endOffset <= ledger.everCommittedEnd &&
       this.#options.coverage.exempts(config.writeCaching ? 'write caching' : 'forgotten write caching');
-    if (log!.damage.foundCount > 0 || (log!.recoveryReport.loss !== undefined && !isCacheLost()))
+    if (log!.damage.foundCount > 0 || (loss !== undefined && !isCacheLost()))
       this.#options.fail(`${name} at ${node.name} takes a torn write for damage`);
     // An imported log has the gaps of its source, whatever its own policy is.
     const isImported = (config.importStatus ?? config.lastImportedEpoch) !== undefined;
