@@ -85,7 +85,11 @@ export const LIKE_TORN_WRITES = {
 export const FAIR_ALERTS: Readonly<Record<string, string>> = {
   // A later time in the file can't be told from a clock that has gone back. The alert reports no loss.
   '.trusted-time': 'ClockInDoubt',
-  // A node can't know that the page cache has kept the journal's records, so its health is yellow.
+};
+
+/** The same after a kill. A node can't know that the page cache has kept the records of a damaged journal, so its health is yellow. */
+export const FAIR_AFTER_KILL: typeof FAIR_ALERTS = {
+  ...FAIR_ALERTS,
   '.journal-0': 'DamagedFiles',
   '.journal-1': 'DamagedFiles',
   '.journal-head': 'DamagedFiles',

@@ -1,7 +1,7 @@
 import type { Alert } from '../../console/api/alerts.ts';
 import { ABOUT_CLIENTS, type NodeReport, readReport } from '../run/reported_health.ts';
 import type { Finding } from './errand.ts';
-import { acceptsLoss, FAIR_ALERTS } from './exemptions.ts';
+import { acceptsLoss, FAIR_AFTER_KILL, FAIR_ALERTS } from './exemptions.ts';
 import { topicAt } from './find_targets.ts';
 import type { TrialPlan } from './replicated_trial.ts';
 import { firstOf, type SampleCluster, SETTLE_MS } from './sample_cluster.ts';
@@ -63,7 +63,8 @@ export class SingleTrial {
   /** The node's report, without the alerts that name a damaged file, or are fair after this damage. */
   async #readReport(): Promise<NodeReport> {
     const report = await readReport(this.#cluster.victim);
-    const fair = this.#damages.map(({ path }) => FAIR_ALERTS[path.slice(path.lastIndexOf('/') + 1)]);
+    const byFile = this.#scene.setting.timing === 'kill' ? FAIR_AFTER_KILL : FAIR_ALERTS;
+    const fair = this.#damages.map(({ path }) => byFile[path.slice(path.lastIndexOf('/') + 1)]);
     const namesDamage = (name: string, text: string) =>
       name === 'DamagedFiles' && this.#damages.some(({ path }) => text.includes(` found ${path}`));
     const reasons = report.health.reasons.filter(({ what }) => !fair.includes(what));
