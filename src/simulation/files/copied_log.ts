@@ -32,12 +32,6 @@ interface CopiedTopic {
 export const highest = (offsets: Iterable<bigint>): bigint =>
   [...offsets].reduce((a, b) => (a > b ? a : b), 0n);
 
-/** The end of the shorter copy, and the end that both copies show. */
-export function commonPart(one: CopiedLog, other: CopiedLog): CopiedLog {
-  const { held } = highest(one.held.keys()) < highest(other.held.keys()) ? one : other;
-  return { held, knownEnd: one.knownEnd < other.knownEnd ? one.knownEnd : other.knownEnd };
-}
-
 export async function readCopiedLog(
   disk: SimulatedDisk,
   { id, name, sharesName }: CopiedTopic,

@@ -1,3 +1,4 @@
+import type { Finding } from './errand.ts';
 import type { Damage } from './file_faults.ts';
 import type { ActionTrial, FileTrial } from './trial.ts';
 
@@ -104,6 +105,11 @@ export const lacksJournal = ({ action, timing }: ActionTrial) =>
 /** Whether the logs of a copy end at different moments. */
 const hasSeveralEnds = (trial: ActionTrial) => isLiveCopy(trial) || lacksJournal(trial);
 
+export const isInvalidBatch = ({ kind, text }: Finding): boolean =>
+  kind === 'wrong' && /checksum|no records/.test(text);
+export const isOfTransactionInDoubt = ({ kind, text }: Finding): boolean =>
+  kind !== 'wrong' || text.includes('the aborted record');
+
 /** The facts that nodes can't know when all of them start from copies, and the trials in which the verdict allows for that. */
 export const CANNOT_KNOW = {
   /**
@@ -114,15 +120,18 @@ export const CANNOT_KNOW = {
   /** The same holds for the offsets that groups have committed during the trial. */
   laterCommits: hasSeveralEnds,
   /**
-   * Such a log is complete, so it may lead. The further records of other replicas then look as if they were never acknowledged. A replica
+   * Such a log is complete, so it may lead. If it does, the further records of other replicas look as if they were never acknowledged. A replica
    * that has compacted in favour of these records lacks their keys afterwards.
    */
   longerReplicas: isLiveCopy,
-  /** The coordinator and the partition may disagree about a transaction and its producer's epoch. Topics with transactions are not judged. */
+  /**
+   * The coordinator and the partition may disagree about a transaction and its producer's epoch. So a transaction may hang, or have the
+   * wrong outcome ({@link isOfTransactionInDoubt}).
+   */
   transactions: hasSeveralEnds,
   /**
    * The metadata, the folder and the checkpoints may each belong to the former topic or to the new topic, and checkpoints have no topic id.
-   * The topic is not judged until the operator has created it again.
+   * Until the operator has created the topic again, its batches only have to be valid.
    */
   recreatedTopic: (trial: ActionTrial) => isLiveCopy(trial) && trial.interlude === 'recreated',
   /** Metadata from before a broker took a block of producer ids gives the ids out again. So brokers take their blocks before the copy. */

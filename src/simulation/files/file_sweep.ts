@@ -205,7 +205,7 @@ export class FileSweep {
       await act(scene, trial, random);
       if (trial.action === 'torn-copy') {
         plant?.(scene.cluster);
-        return await judgeTornCopy(scene);
+        return await judgeTornCopy(scene, trial);
       }
       const hasIntactReplicas = scene.victims.length < scene.cluster.world.brokers.length;
       const verdict = hasIntactReplicas

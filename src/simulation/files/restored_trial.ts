@@ -4,10 +4,10 @@ import { isInternalTopic } from '../../model/topic_name.ts';
 import { ABOUT_CLIENTS, readReport } from '../run/reported_health.ts';
 import type { SimulatedDisk } from '../simulated_disk.ts';
 import { isWholeCopy } from './actions.ts';
-import { commonPart, readCopiedLog } from './copied_log.ts';
+import { readCopiedLog } from './copied_log.ts';
 import { findDifference } from './equal_replicas.ts';
 import type { Finding } from './errand.ts';
-import { CANNOT_KNOW, lacksJournal } from './exemptions.ts';
+import { CANNOT_KNOW, isInvalidBatch, isOfTransactionInDoubt, lacksJournal } from './exemptions.ts';
 import { recreate } from './interludes.ts';
 import { configure } from './prepared_disks.ts';
 import { RestoredLog } from './restored_log.ts';
@@ -28,8 +28,9 @@ export class RestoredTrial {
   readonly #cluster: SampleCluster;
   readonly #trial: ActionTrial;
   readonly #copies: readonly SimulatedDisk[];
-  /** The topics about which nothing is promised. */
-  readonly #unjudged: readonly string[];
+  /** The topics with the allowances of `CANNOT_KNOW.transactions` and `CANNOT_KNOW.recreatedTopic`. */
+  readonly #inDoubt: readonly string[];
+  readonly #recreated: readonly string[];
   readonly #logs: RestoredLog[] = [];
   /** The trial goes on after these, so that one topic's violation does not hide those of others. */
   readonly #violations: string[] = [];
@@ -39,10 +40,8 @@ export class RestoredTrial {
     this.#cluster = scene.cluster;
     this.#trial = trial;
     this.#copies = scene.victims.map(({ disk }) => disk.copy());
-    this.#unjudged = [
-      ...(CANNOT_KNOW.transactions(trial) ? scene.cluster.named('payments') : []),
-      ...(CANNOT_KNOW.recreatedTopic(trial) ? scene.cluster.named('plain') : []),
-    ];
+    this.#inDoubt = CANNOT_KNOW.transactions(trial) ? scene.cluster.named('payments') : [];
+    this.#recreated = CANNOT_KNOW.recreatedTopic(trial) ? scene.cluster.named('plain') : [];
   }
 
   /** @throws the violations, one on each line */
@@ -70,7 +69,8 @@ export class RestoredTrial {
     for (const { kind, text } of findings)
       if (kind !== 'missing') this.#violations.push(`After accept-loss, ${kind}: ${text}`);
     for (const { knownEnd, name, reused, withheld } of this.#logs) {
-      this.#deny(withheld, `After accept-loss, ${name} does not serve what a copy holds`);
+      if (!this.#inDoubt.includes(name))
+        this.#deny(withheld, `After accept-loss, ${name} does not serve what a copy holds`);
       this.#deny(reused, `${name} is known to have reached ${knownEnd}, but uses offsets again`);
     }
     if (this.#violations.length > 0) return;
@@ -88,7 +88,10 @@ export class RestoredTrial {
   }
 
   async #visit(visit: Visit): Promise<Finding[]> {
-    const isJudged = ({ topics }: Finding) => !this.#unjudged.includes(topics[0]!);
+    const isJudged = (each: Finding) => {
+      if (this.#recreated.includes(each.topics[0]!)) return isInvalidBatch(each);
+      return !this.#inDoubt.includes(each.topics[0]!) || !isOfTransactionInDoubt(each);
+    };
     const isFatal = (each: Finding) => isJudged(each) && (each.kind === 'wrong' || isWholeCopy(this.#trial));
     const findings = (await this.#scene.visit(visit, { isFatal })).filter(isJudged);
     const fatal = findings.find(isFatal);
@@ -100,17 +103,18 @@ export class RestoredTrial {
     const [{ promises, victims }, cluster] = [this.#scene, this.#cluster];
     for (const topic of cluster.topics) {
       const { kind, name } = topic;
-      if (this.#unjudged.includes(name)) continue;
+      if (this.#recreated.includes(name)) continue;
       const sharesName = kind === 'plain' && this.#trial.interlude === 'recreated';
       const copied = { name, id: cluster.idOf(name), sharesName };
       const copies = await cluster.run(
         'a read',
         Promise.all(this.#copies.map(disk => readCopiedLog(disk, copied))),
       );
-      const isComplete = (at: number) =>
-        cluster.replicaAt(victims[at]!, name)?.log?.completeness === 'complete';
-      const trusted = copies.filter((_, at) => CANNOT_KNOW.longerReplicas(this.#trial) && isComplete(at));
-      const judged = trusted.length === 0 ? copies : [trusted.reduce(commonPart)];
+      const leading = victims.findIndex(node => {
+        const replica = cluster.replicaAt(node, name);
+        return replica?.isLeader === true && replica.log?.completeness === 'complete';
+      });
+      const judged = CANNOT_KNOW.longerReplicas(this.#trial) && leading >= 0 ? [copies[leading]!] : copies;
       this.#logs.push(new RestoredLog(topic, promises.logs.get(name)!, judged));
     }
     if (CANNOT_KNOW.laterCommits(this.#trial))
@@ -129,6 +133,7 @@ export class RestoredTrial {
     );
     for (const log of this.#logs) {
       const { name } = log;
+      if (this.#inDoubt.includes(name)) continue;
       const lost = log.firstLost({ isKnown: CANNOT_KNOW.laterRecords(trial) });
       if (lost !== undefined)
         losses.push({ kind: 'missing', topics: [name], text: `${name} lacks offset ${lost}` });
