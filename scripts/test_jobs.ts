@@ -1,7 +1,7 @@
 /*
- * Test files are divided into jobs, each of which is one process. Pure tests of a folder share a job, because loading and
- * compiling the sources takes longer than most of them. A file runs alone if it, or one of its helpers, uses real sockets,
- * timers or processes, or state of the whole process.
+ * Test files are divided into jobs, each of which is one process. The files of a folder share a job, because loading and
+ * compiling the sources takes longer than most tests: one job for the pure files, and one for those that use real sockets,
+ * timers or processes. A file runs alone if it, or one of its helpers, uses state of the whole process.
  */
 import path from 'node:path';
 
@@ -20,10 +20,14 @@ export interface Job {
   readonly files: readonly string[];
 }
 
-const IMPURE = [
-  /'node:(child_process|worker_threads|net|tls|https?|dns|v8|inspector|async_hooks)\b/,
+const SYSTEM = [
+  /'node:(child_process|worker_threads|net|tls|https?|dns)\b/,
   /src\/(io\/node_|testing\/index)/,
   /'playwright-core'|\/http_server\.ts'/,
+];
+
+const PROCESS_STATE = [
+  /'node:(v8|inspector|async_hooks)\b/,
   /\b(globalThis|process\.(on|once|chdir|umask|cpuUsage|memoryUsage|getActiveResourcesInfo))\b/,
   /\bprocess\.env\S* =(?!=)/,
   // Mocks of a test's context end with the test; these don't.
@@ -35,8 +39,10 @@ const USUAL_MS = { shared: 500, alone: 2_000, long: 20_000 };
 
 export const isLong = (file: string): boolean => file.endsWith('.long.test.ts');
 
-export const isPure = ({ sources }: TestFile): boolean =>
-  sources.every(source => IMPURE.every(pattern => !pattern.test(source)));
+const uses = ({ sources }: TestFile, patterns: readonly RegExp[]): boolean =>
+  sources.some(source => patterns.some(pattern => pattern.test(source)));
+
+export const isPure = (test: TestFile): boolean => !uses(test, SYSTEM) && !uses(test, PROCESS_STATE);
 
 interface JobOptions {
   /** Whether each file runs alone. */
@@ -47,18 +53,19 @@ interface JobOptions {
 
 /** @returns the jobs, the longest first, so that no core idles at the end */
 export function planJobs(tests: readonly TestFile[], { isolate, timesMs }: JobOptions): Job[] {
-  const groups = new Map<string, { files: string[]; timeMs: number }>();
+  const groups = new Map<string, { name: string; files: string[]; timeMs: number }>();
   for (const test of tests) {
     const { file } = test;
-    const isShared = !isolate && !isLong(file) && !test.hasTopLevelAwait && isPure(test);
+    const isShared = !isolate && !isLong(file) && !test.hasTopLevelAwait && !uses(test, PROCESS_STATE);
     const name = isShared ? path.posix.dirname(file).split('/', 2).join('/') : file;
-    const group = groups.get(name) ?? { files: [], timeMs: 0 };
-    groups.set(name, group);
+    const key = `${name} ${isPure(test)}`;
+    const group = groups.get(key) ?? { name, files: [], timeMs: 0 };
+    groups.set(key, group);
     group.files.push(file);
     const aloneMs = isLong(file) ? USUAL_MS.long : USUAL_MS.alone;
-    group.timeMs += timesMs[file] ?? (isShared ? USUAL_MS.shared : aloneMs);
+    group.timeMs += timesMs[file] ?? (isShared && isPure(test) ? USUAL_MS.shared : aloneMs);
   }
-  return [...groups]
-    .sort(([, a], [, b]) => b.timeMs - a.timeMs)
-    .map(([name, { files }]) => ({ name: files.length === 1 ? files[0]! : name, files }));
+  return [...groups.values()]
+    .sort((a, b) => b.timeMs - a.timeMs)
+    .map(({ name, files }) => ({ name: files.length === 1 ? files[0]! : name, files }));
 }

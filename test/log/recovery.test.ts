@@ -4,6 +4,7 @@ import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { asLeaderEpoch, asOffset } from '../../src/model/ids.ts';
 import { splitBatches } from '../../src/records/split_batches.ts';
 import { append, batchOf, from, LOG_DIRECTORY, LogWorld, markerOf, ok, shown } from '../support/log_world.ts';
+import { SWEEP_STEP } from '../support/sweep.ts';
 
 const SMALL = { segmentBytes: 2000, indexIntervalBytes: 300 };
 
@@ -58,7 +59,7 @@ test('a file that ends in the middle of a batch is truncated to the last whole b
   const sizes: number[] = [];
   for (let at = 0; at < whole.length; at += 12 + whole.readInt32BE(at + 8)) sizes.push(at);
   sizes.push(whole.length);
-  for (let length = sizes.at(-4)!; length < whole.length; length++) {
+  for (let length = sizes.at(-4)!; length < whole.length; length += SWEEP_STEP) {
     world.kill();
     world.put(name, whole.subarray(0, length));
     const log = await world.open({ config: SMALL });

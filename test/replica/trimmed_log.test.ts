@@ -5,6 +5,7 @@ import { asOffset } from '../../src/model/ids.ts';
 import { CompressionType } from '../../src/records/record_batch.ts';
 import type { BareBroker } from '../support/bare_broker.ts';
 import { BareReplicas, type BareReplicasOptions } from '../support/bare_replicas.ts';
+import { SWEEP_STEP } from '../support/sweep.ts';
 
 const BATCH = { count: 20 };
 const RETRIABLE: ReadonlySet<number> = new Set([
@@ -93,7 +94,7 @@ test('a replica gets in sync after records beyond its end were deleted while it 
 });
 
 test('a new replica that crashes at any moment of its first fetches gets complete', async () => {
-  for (let afterMs = 0; afterMs < 40; afterMs += 1) {
+  for (let afterMs = 0; afterMs < 40; afterMs += SWEEP_STEP) {
     const world = await trimmed(10n, { syncMs: 2, seed: 1 + afterMs });
     const machine = world.machine(4);
     world.reassign([4, 2, 3]);

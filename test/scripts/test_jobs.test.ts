@@ -20,15 +20,22 @@ test('pure files of a folder share a job, unless they are long or isolated', () 
   assert.equal(planJobs(files, { ...FIRST_RUN, isolate: true }).length, files.length);
 });
 
-test('a file runs alone if its helper uses the system or state of the process', () => {
-  for (const helper of [
+test('files whose helpers use the system share a job, but not with pure files', () => {
+  const impure = [
     "import net from 'node:net';",
     "import { NodeClock } from '../../src/io/node_clock.ts';",
     "import { chromium } from 'playwright-core';",
-    "process.env['TZ'] = 'UTC';",
-    "mock.method(fs, 'readSync');",
-  ]) {
-    assert.equal(planJobs([testFile('log/a'), testFile('log/b', helper)], FIRST_RUN).length, 2, helper);
+  ].map((helper, at) => testFile(`log/b${at}`, helper));
+  assert.deepEqual(
+    planJobs([testFile('log/a'), ...impure], FIRST_RUN).map(({ files }) => files),
+    [impure.map(({ file }) => file), ['test/log/a.test.ts']],
+  );
+});
+
+test('a file runs alone if its helper uses state of the process', () => {
+  for (const helper of ["process.env['TZ'] = 'UTC';", "mock.method(fs, 'readSync');", "import 'node:v8';"]) {
+    const files = ['log/a', 'log/b'].map(name => testFile(name, helper));
+    assert.equal(planJobs(files, FIRST_RUN).length, 2, helper);
   }
 });
 

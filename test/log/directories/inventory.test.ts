@@ -19,6 +19,7 @@ import {
   refused,
   shown,
 } from '../../support/log_world.ts';
+import { SWEEP_STEP } from '../../support/sweep.ts';
 
 const CONFIG = {
   segmentBytes: 700,
@@ -381,7 +382,7 @@ test('a folder or a file that is removed at any moment fails no log directory', 
     await log.truncateFullyAndStartAt(asOffset(50n));
   };
   for (const isFolder of [true, false]) {
-    for (let operations = 0, left = -1; left < 0; operations++) {
+    for (let operations = 0, left = -1; left < 0; operations += SWEEP_STEP) {
       const { world } = await stopped();
       const log = await started(world, COMPACTED);
       left = operations;

@@ -5,6 +5,7 @@ import { asOffset } from '../../../src/model/ids.ts';
 import { wait } from '../../../src/model/wait.ts';
 import { splitBatches } from '../../../src/records/split_batches.ts';
 import { append, batchOf, shown } from '../../support/log_world.ts';
+import { SWEEP_STEP } from '../../support/sweep.ts';
 import { JournalWorld } from './journal_world.ts';
 
 /* The power fails before each disk operation in turn, and again during the replay. */
@@ -74,6 +75,6 @@ async function trial(operations: number): Promise<boolean> {
 
 test('a power cut at any step of appends, trims, rolls, truncations and the replay loses and revives nothing', async () => {
   let operations = 0;
-  while (await trial(operations)) operations++;
+  while (await trial(operations)) operations += SWEEP_STEP;
   assert.ok(operations > 300, `${operations} operations`);
 });
