@@ -13,7 +13,23 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  test:
+  ci:
+    runs-on: ubuntu-latest
+    # .ci/run installs Debian's packages as root, and its chaos tests create network namespaces.
+    container:
+      image: node:20-bookworm
+      options: --init --privileged
+    timeout-minutes: 75
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The tests of upgrades build earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run
+
+  systems:
     strategy:
       fail-fast: false
       matrix:
@@ -33,9 +49,6 @@ jobs:
       - name: Install the package and run brokers
         run: npm run suite -- systems npm pnpm yarn-classic yarn
         shell: bash
-      - name: Checks and tests
-        if: runner.os == 'Linux'
-        run: npm run check && npm test
       - name: Tests that need no Linux tools
         if: runner.os != 'Linux'
         run: npm test -- --pure
