@@ -46,7 +46,7 @@ export const QUORUM_SETTINGS = table({
   }),
   'controller.quorum.voters': custom('list', '', quorumVoters, {
     importance: 'high',
-    doc: 'Voters of a static quorum, as id@host:port. A node on which neither this, nor controller.quorum.bootstrap.servers, nor process.roles is set is the only voter of its own quorum.',
+    doc: 'The first voters of a new quorum, or the voters of a static quorum that Apache Kafka has created, as id@host:port. A node on which neither this, nor controller.quorum.bootstrap.servers, nor process.roles is set is the only voter of its own quorum.',
   }),
   'controller.quorum.bootstrap.servers': custom('list', '', hostPorts, {
     importance: 'high',
