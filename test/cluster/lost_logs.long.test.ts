@@ -707,48 +707,6 @@ test('if all replicas lose their caches, the committed offsets are named and not
   assert.equal(partitionOf(world, 2).log!.endOffset, 11n);
 });
 
-test('a log without its last two segments ends before them, so a replica with a part of them leads', async () => {
-  const world = await TrashWorld.start(3);
-  await world.create('orders');
-  await world.write('orders', 0, 20);
-  await stop(world, 3, 4);
-  await world.write('orders', 20, 30);
-  await stop(world, 2);
-  for (const base of ['14', '28']) diskOf(world, 2).remove(`${FOLDER}/${base.padStart(20, '0')}.log`);
-  await start(world, 2, 3, 4);
-  await world.until(() => stateOf(world).isr.length === 3);
-  await world.time.advance(20_000);
-  assert.match((await lossesIn(world)).join(), /offsets 20 to 29/);
-  await world.write('orders', 30, 31);
-  assert.equal(partitionOf(world, stateOf(world).leader).log!.endOffset, 31n);
-  assert.deepEqual(await world.read('orders'), [...numbered(0, 20), ...numbered(30, 31)]);
-  await stop(world, 3, 4);
-  await world.until(() => stateOf(world).leader === 2);
-  assert.deepEqual(await world.read('orders'), [...numbered(0, 20), ...numbered(30, 31)]);
-});
-
-test('a repair takes the start of a hole from a replica that has accepted the loss of the rest', async () => {
-  const world = await TrashWorld.start(3);
-  await world.create('orders');
-  await world.write('orders', 0, 50);
-  await stop(world, 4, 3, 2);
-  const path = `${FOLDER}/${'14'.padStart(20, '0')}.log`;
-  diskOf(world, 4).remove(path);
-  for (const id of [2, 3]) diskOf(world, id).open(path, 'write').truncate(500);
-  await start(world, 2, 3);
-  await world.time.advance(20_000);
-  await acceptAll(world);
-  await world.time.advance(20_000);
-  const served = await world.read('orders');
-  assert.ok(served.includes('14=14') && !served.includes('27=27'), served.join());
-  await start(world, 4);
-  await world.time.advance(60_000);
-  await acceptAll(world);
-  await world.until(() => stateOf(world).isr.length === 3);
-  await stop(world, 2, 3);
-  assert.deepEqual(await world.read('orders'), served);
-});
-
 test('followers whose logs end inside an accepted gap of two epochs catch up', async () => {
   const world = await TrashWorld.start(3);
   await world.create('orders');

@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { rankCandidates } from '../../src/controller/partitions/choose_leader.ts';
 import { UnregisterBrokerRequest } from '../../src/messages/64_unregister_broker.ts';
-import { asNodeId } from '../../src/model/ids.ts';
 import { directoryOf, Harness, request } from './harness.ts';
 
 interface Survey {
@@ -175,18 +173,4 @@ test('a replica that comes back just after a long awaited last leader is compare
   await report(harness, 3, 30n);
   await harness.pass(6000);
   assert.equal(harness.partition('a').leader, 3);
-});
-
-test('among equal logs, the log whose lost records may come back is the best', () => {
-  const candidates = [0n, 28n, 0n].map((lostEnd, id) => ({
-    id: asNodeId(id),
-    canReport: true,
-    isActive: true,
-    lostEnd,
-    report: { endOffset: 14n, leaderEpoch: 0, lostEnd, lacksAtMostEnd: true },
-  }));
-  assert.deepEqual(
-    rankCandidates(candidates).map(({ id }) => id),
-    [1, 0, 2],
-  );
 });

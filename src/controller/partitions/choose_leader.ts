@@ -1,5 +1,5 @@
 /* Chooses the leader of a partition that has no replica which is known to be complete. See `replica/PROTOCOL.md`. */
-import { bestLogFirst, compareRanks, type LogSummary } from '../../log/log_comparison.ts';
+import { bestLogFirst, type LogSummary } from '../../log/log_comparison.ts';
 import type { NodeId } from '../../model/ids.ts';
 import type { PartitionTarget } from './partition_change.ts';
 
@@ -25,13 +25,9 @@ export interface Candidate {
   readonly lostEnd: bigint;
 }
 
-/**
- * The active replicas that have reported, the best log first. Among equal logs, the log that has lost more comes first, since
- * a repair or the operator may still bring its records back. Otherwise the replicas keep their order.
- */
+/** The active replicas that have reported, the best log first. Replicas with equal logs keep their order. */
 export function rankCandidates(candidates: readonly Candidate[]): Candidate[] {
   const available = candidates.filter(({ isActive, report }) => isActive && report !== undefined);
-  available.sort((one, other) => compareRanks([one.lostEnd], [other.lostEnd]));
   return bestLogFirst(available, ({ report }) => report!);
 }
 

@@ -67,15 +67,14 @@ export async function peerBatches(
   let sizeBytes = 0;
   let previousEnd = hole.offset;
   let hasGap = false;
-  // The start of a hole may be at this replica, and the rest at another replica, or lost.
-  const endWith = (reason: NoBatches) =>
-    batches.length === 0 ? reason : { batches, hasGap, nextOffset: previousEnd };
   while (sizeBytes < source.maxBytes) {
     const fetched = await source.fetcher(maxOffset(previousEnd, log.logStartOffset), source.dropsAborted);
-    if (typeof fetched === 'string') return endWith(fetched);
+    // The start of a hole may be at this replica, and the rest at another.
+    if (typeof fetched === 'string')
+      return batches.length === 0 ? fetched : { batches, hasGap, nextOffset: previousEnd };
     for (const { batch, isAborted } of fetched.batches) {
       const fit = fitOf(batch, log, { offset: previousEnd, endOffset: hole.endOffset });
-      if (fit === 'wrong') return endWith('lacks');
+      if (fit === 'wrong') return 'lacks';
       if (fit === 'ours' && !isAborted) batches.push(batch);
       hasGap ||= batch.baseOffset > maxOffset(previousEnd, log.logStartOffset);
       sizeBytes += batch.sizeBytes;
