@@ -6,7 +6,6 @@ import { NO_TIMESTAMP } from '../records/record.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { splitBatches } from '../records/split_batches.ts';
 import { invalidRecords, validateRecords } from '../records/validate_records.ts';
-import { fillerOf, isFiller } from './files/holes.ts';
 import { MAX_RELATIVE_OFFSET } from './indexes/offset_index.ts';
 import type { LogConfig } from './log_config.ts';
 import type { LeaderAppendOptions } from './log_types.ts';
@@ -108,16 +107,6 @@ export function acceptFollowerBatches(
         Errors.CORRUPT_MESSAGE,
         `The fetched record batch at offset ${batch.baseOffset} fails its checksum: it was damaged at the leader or in transit`,
       );
-    }
-    // The log ends inside a gap of the leader's log. It keeps its records, and takes the rest of the gap.
-    if (sizeBytes === 0 && batch.baseOffset < endOffset && endOffset < batch.nextOffset && isFiller(batch)) {
-      const rest = {
-        offset: endOffset,
-        endOffset: batch.nextOffset,
-        leaderEpoch: batch.partitionLeaderEpoch,
-      };
-      const filler = fillerOf(rest);
-      return { chunk: filler.buffer, batches: [filler] };
     }
     if (batch.baseOffset < nextOffset || batch.lastOffsetDelta < 0) {
       return new Failure(

@@ -5,7 +5,7 @@ import { BATCH_OVERHEAD_BYTES, type RecordBatch } from '../../records/record_bat
 import { segmentBatches } from '../compaction/segment_batches.ts';
 import { SegmentWriter } from '../compaction/segment_writer.ts';
 import { writeFileDurably } from '../files/durable_file.ts';
-import { fillerOf, type Hole, MAX_REFRAMED_BYTES, reframed } from '../files/holes.ts';
+import { fillersOf, type Hole, MAX_REFRAMED_BYTES, reframed } from '../files/holes.ts';
 import { isMissingFile } from '../files/open_files.ts';
 import type { LeaderEpochs } from '../leader_epochs.ts';
 import type { LogCore } from '../log_core.ts';
@@ -379,15 +379,4 @@ async function copySegment(
   writer.flush();
   copy.endOffset = segment.endOffset;
   return true;
-}
-
-/** One filler for each leader epoch in a hole, since a follower that copies them must get the same epochs. */
-function fillersOf(hole: Hole, epochs: LeaderEpochs): RecordBatch[] {
-  const inside = epochs.entries.filter(
-    ({ startOffset }) => startOffset > hole.offset && startOffset < hole.endOffset,
-  );
-  return [{ startOffset: hole.offset, leaderEpoch: hole.leaderEpoch }, ...inside].map(
-    ({ leaderEpoch, startOffset }, at) =>
-      fillerOf({ offset: startOffset, endOffset: inside[at]?.startOffset ?? hole.endOffset, leaderEpoch }),
-  );
 }

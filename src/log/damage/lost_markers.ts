@@ -1,7 +1,7 @@
 import { type Offset, offsetAfter } from '../../model/ids.ts';
 import { buildControlBatch } from '../../records/control_records.ts';
 import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../../records/record_batch.ts';
-import { fillerOf, type Hole, reframed } from '../files/holes.ts';
+import { fillersOf, type Hole, reframed } from '../files/holes.ts';
 import type { LogCore } from '../log_core.ts';
 import type { ProducerEntry } from '../producers/producer_entry.ts';
 import { batchSizeAt } from '../segments/batch_headers.ts';
@@ -46,7 +46,7 @@ export async function substitutesFor(core: TransactionalLog, place: DamagedPlace
   const batches: RecordBatch[] = [];
   const fillUpTo = (endOffset: Offset) => {
     const offset = batches.at(-1)?.nextOffset ?? hole.offset;
-    if (offset < endOffset) batches.push(fillerOf({ ...hole, offset, endOffset }));
+    if (offset < endOffset) batches.push(...fillersOf({ ...hole, offset, endOffset }, core.epochs));
   };
   for (const { producer, offset } of aborts) {
     fillUpTo(offset);

@@ -48,8 +48,23 @@ export function fillerOf(
   return batch;
 }
 
+/**
+ * The fillers of a gap. If it spans several leader epochs, its last offset gets a filler of its own: a follower that ended
+ * in an earlier epoch than the leader would truncate again and again. Fillers don't begin where epochs do, since followers
+ * often end there, and would go on without the markers of their open transactions.
+ */
+export function fillersOf(
+  gap: Pick<Hole, 'offset' | 'endOffset' | 'leaderEpoch'>,
+  epochs: { epochAt(offset: Offset): LeaderEpoch | undefined },
+): RecordBatch[] {
+  const last = asOffset(gap.endOffset - 1n);
+  const leaderEpoch = epochs.epochAt(last) ?? gap.leaderEpoch;
+  if (last === gap.offset || leaderEpoch <= gap.leaderEpoch) return [fillerOf(gap)];
+  return [fillerOf({ ...gap, endOffset: last }), fillerOf({ ...gap, offset: last, leaderEpoch })];
+}
+
 /** The fillers with which some batches begin. A read never has an open one after records. */
-function leadingFillers(records: Buffer): RecordBatch[] {
+export function leadingFillers(records: Buffer): RecordBatch[] {
   const fillers: RecordBatch[] = [];
   for (let at = 0; at + BATCH_OVERHEAD_BYTES <= records.length; at += BATCH_OVERHEAD_BYTES) {
     if (records.readInt32BE(at + LENGTH_POSITION) !== BATCH_OVERHEAD_BYTES - LOG_OVERHEAD_BYTES) break;
