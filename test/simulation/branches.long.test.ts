@@ -37,9 +37,9 @@ const SEARCHES: readonly (readonly [Profile, ...Branch[]])[] = [
       faults: [{ blackout: 1, 'power cut': 3, partition: 1 }],
       faultEveryMs: [2_000],
     },
-    'a follower gives up committed records',
     'a transaction exceeds its timeout',
   ],
+  [PROFILES.forks, 'a follower gives up committed records'],
   [
     { faults: [{ 'bit flips': 5, 'metadata flips': 1 }] },
     'damaged records are repaired',
