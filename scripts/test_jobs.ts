@@ -29,7 +29,7 @@ const SYSTEM = [
 const PROCESS_STATE = [
   /'node:(v8|inspector|async_hooks)\b/,
   /\b(globalThis|process\.(on|once|chdir|umask|cpuUsage|memoryUsage|getActiveResourcesInfo))\b/,
-  /\bprocess\.env\S* =(?!=)/,
+  /\bprocess\.env\S* =(?!=)|(Object\.assign\(|delete )process\.env/,
   // Mocks of a test's context end with the test; these don't.
   /(?<!\.)\bmock\.(method|timers)/,
 ];

@@ -36,7 +36,7 @@ jobs:
         os: [ubuntu-latest, macos-latest, windows-latest]
         node: ['20.19', '24']
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 45
+    timeout-minutes: 75
     steps:
       - uses: actions/checkout@v5
         with:
@@ -51,5 +51,5 @@ jobs:
         shell: bash
       - name: Tests that need no Linux tools
         if: runner.os != 'Linux'
-        run: npm test -- --pure
+        run: npm test -- --all --pure
         shell: bash

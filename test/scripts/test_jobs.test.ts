@@ -33,7 +33,12 @@ test('files whose helpers use the system share a job, but not with pure files', 
 });
 
 test('a file runs alone if its helper uses state of the process', () => {
-  for (const helper of ["process.env['TZ'] = 'UTC';", "mock.method(fs, 'readSync');", "import 'node:v8';"]) {
+  for (const helper of [
+    "process.env['TZ'] = 'UTC';",
+    "mock.method(fs, 'readSync');",
+    'Object.assign(process.env, more);',
+    "import 'node:v8';",
+  ]) {
     const files = ['log/a', 'log/b'].map(name => testFile(name, helper));
     assert.equal(planJobs(files, FIRST_RUN).length, 2, helper);
   }
