@@ -12,7 +12,7 @@ import {
 } from './append_checks.ts';
 import { LogRepair } from './damage/log_repair.ts';
 import { abortMarker } from './damage/lost_markers.ts';
-import { fillerOf, leadingFillers } from './files/holes.ts';
+import { fillerOf } from './files/holes.ts';
 import { MAX_RELATIVE_OFFSET } from './indexes/offset_index.ts';
 import type { LogConfig } from './log_config.ts';
 import type { LogCore } from './log_core.ts';
@@ -109,23 +109,8 @@ export class LogAppender {
     if (core.failure !== undefined) return core.failure;
     core.producers.setLive(isInSync);
     const accepted =
-      this.#admit(records, writeKind) ??
-      acceptFollowerBatches(this.#fromEnd(records), core.endOffset, leaderEpoch);
+      this.#admit(records, writeKind) ?? acceptFollowerBatches(records, core.endOffset, leaderEpoch);
     return failed(accepted) ? accepted : this.appendAccepted(accepted, isLent, writeKind);
-  }
-
-  /**
-   * If this log ends inside a gap of the leader's log, it keeps its records and takes a filler for the rest of the gap. A log
-   * with an open transaction must not, since the gap may hide the transaction's marker.
-   */
-  #fromEnd(records: Buffer): Buffer {
-    const { endOffset: offset, epochs, producers } = this.#core;
-    const [gap] = leadingFillers(records);
-    if (gap === undefined || gap.baseOffset >= offset || gap.nextOffset <= offset) return records;
-    if (producers.oldestTransaction !== undefined || !gap.isCrcValid()) return records;
-    const leaderEpoch = epochs.latest?.leaderEpoch ?? gap.partitionLeaderEpoch;
-    const rest = fillerOf({ offset, endOffset: gap.nextOffset, leaderEpoch });
-    return Buffer.concat([rest.buffer, records.subarray(gap.sizeBytes)]);
   }
 
   /** Appends batches of the leader that {@link acceptFollowerBatches} has checked. */

@@ -707,55 +707,36 @@ test('if all replicas lose their caches, the committed offsets are named and not
   assert.equal(partitionOf(world, 2).log!.endOffset, 11n);
 });
 
-test('followers whose logs end inside an accepted gap of two epochs catch up', async () => {
-  const world = await TrashWorld.start(3);
-  await world.create('orders');
-  await world.write('orders', 0, 17);
-  await stop(world, 2, 3, 4);
-  await start(world, 2, 3, 4);
-  await world.until(() => stateOf(world).isr.length === 3);
-  await world.write('orders', 17, 20);
-  await stop(world, 3, 4);
-  await world.write('orders', 20, 50);
-  await stop(world, 2);
-  diskOf(world, 2).remove(`${FOLDER}/${'14'.padStart(20, '0')}.log`);
-  await start(world, 2, 3, 4);
-  await world.time.advance(20_000);
-  assert.deepEqual(await lossesIn(world), ['2: offsets 14 to 27']);
-  await acceptAll(world);
-  await world.until(() => stateOf(world).isr.length === 3);
-  await stop(world, 2, 3);
-  await start(world, 3);
-  await world.write('orders', 50, 51);
-  assert.deepEqual(await world.read('orders'), [...numbered(0, 20), ...numbered(28, 51)]);
-});
-
-test('a follower with an open transaction takes no part of a gap, and copies a gap of several epochs anew', async () => {
-  const world = await TrashWorld.start(3);
-  await world.create('orders');
-  await world.write('orders', 0, 10);
-  await world.transact('orders', 'open', 't');
-  await world.write('orders', 12, 20);
-  await stop(world, 4, 3, 2);
-  await start(world, 2, 3);
-  await world.transact('orders', 'commit', 't');
-  await world.write('orders', 24, 50);
-  await stop(world, 3, 2);
-  for (const id of [2, 3]) diskOf(world, id).remove(`${FOLDER}/${'14'.padStart(20, '0')}.log`);
-  await start(world, 2, 3);
-  await world.time.advance(20_000);
-  await acceptAll(world);
-  await start(world, 4);
-  await world.time.advance(20_000);
-  assert.deepEqual([stateOf(world).isr.length, partitionOf(world, 4).log!.endOffset], [2, 20n]);
-  const served = await world.read('orders');
-  await stop(world, 4);
-  diskOf(world, 4).removeDirectory(FOLDER);
-  await start(world, 4);
-  await world.until(() => stateOf(world).isr.length === 3);
-  await stop(world, 2, 3);
-  assert.deepEqual(await world.read('orders'), served);
-});
+for (const hasMarker of [false, true]) {
+  test(`a gap of several epochs is read and copied, ${hasMarker ? 'with' : 'without'} an abort marker`, async () => {
+    const world = await TrashWorld.start(3);
+    await world.create('orders');
+    await world.write('orders', 0, 10);
+    if (hasMarker) await world.transact('orders', 'open', 't');
+    await world.write('orders', hasMarker ? 12 : 10, 20);
+    await stop(world, 4, 3, 2);
+    await start(world, 2, 3);
+    if (hasMarker) await world.transact('orders', 'commit', 't');
+    await world.write('orders', hasMarker ? 24 : 20, 50);
+    await stop(world, 3, 2);
+    for (const id of [2, 3]) diskOf(world, id).remove(`${FOLDER}/${'14'.padStart(20, '0')}.log`);
+    await start(world, 2, 3);
+    await world.time.advance(20_000);
+    await acceptAll(world);
+    await start(world, 4);
+    await world.time.advance(20_000);
+    // A follower that ends inside the gap has to start again, since it may lack a marker.
+    assert.deepEqual([stateOf(world).isr.length, partitionOf(world, 4).log!.endOffset], [2, 20n]);
+    const served = await world.read('orders');
+    assert.deepEqual(served.slice(-22), numbered(28, 50));
+    await stop(world, 4);
+    diskOf(world, 4).removeDirectory(FOLDER);
+    await start(world, 4);
+    await world.until(() => stateOf(world).isr.length === 3);
+    await stop(world, 2, 3);
+    assert.deepEqual(await world.read('orders'), served);
+  });
+}
 
 test('an accepted gap expires with the records after it', async () => {
   const world = await TrashWorld.start(1);

@@ -64,7 +64,7 @@ export function fillersOf(
 }
 
 /** The fillers with which some batches begin. A read never has an open one after records. */
-export function leadingFillers(records: Buffer): RecordBatch[] {
+function leadingFillers(records: Buffer): RecordBatch[] {
   const fillers: RecordBatch[] = [];
   for (let at = 0; at + BATCH_OVERHEAD_BYTES <= records.length; at += BATCH_OVERHEAD_BYTES) {
     if (records.readInt32BE(at + LENGTH_POSITION) !== BATCH_OVERHEAD_BYTES - LOG_OVERHEAD_BYTES) break;
