@@ -71,7 +71,12 @@ const TABLE: readonly Case[] = [
     view: { leaderId: 3, whyLeaderTooOld: 'an older release' },
     summary: /^Controller 3 is active, and runs an older release\./,
   },
-  { rule: 'NoActiveController', view: { leaderId: undefined }, summary: /^The quorum has no leader/ },
+  {
+    rule: 'NoActiveController',
+    view: { leaderId: undefined },
+    summary: /^The quorum has no leader/,
+    command: 'odradek cluster health',
+  },
   ...(
     [
       [

@@ -96,7 +96,7 @@ function findingOf(nodeId: number, replica: DamagedReplica, backup: BackedUpTopi
     summary: summaries[state] + (isRepaired ? '' : restoreAdvice(backup, topic)),
     command: isRepaired
       ? `odradek topic describe ${shellWord(topic)}`
-      : `odradek cluster accept-loss -t ${shellWord(`${topic}:${partition}`)}`,
+      : `odradek cluster accept-loss -t ${shellWord(`${topic}:${partition}`)} --dry-run`,
     health: stopsClients ? 'red' : 'yellow',
   };
 }

@@ -95,7 +95,7 @@ export const NO_ACTIVE_CONTROLLER: Rule<Pick<NodeAlertView, 'leaderId' | 'nodeId
             value: 1,
             summary:
               "The quorum has no leader, so the cluster can't elect partition leaders or change topics. Start controllers until a majority of the quorum runs.",
-            command: 'odradek cluster quorum',
+            command: 'odradek cluster health',
           },
         ],
 };
