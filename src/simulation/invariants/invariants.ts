@@ -23,7 +23,7 @@ export class Invariants {
   readonly #world: World;
   /** The processes that {@link opened} has seen. */
   readonly #watched = new WeakSet<BrokerProcess>();
-  readonly #ledgers = new Ledgers();
+  readonly #ledgers: Ledgers;
   readonly #quorum: QuorumInvariants;
   readonly #delivery: DeliveryInvariant;
   readonly #elections: ElectionInvariants;
@@ -36,7 +36,7 @@ export class Invariants {
   readonly #tables: TableInvariants;
   readonly #transactions: TransactionInvariants;
 
-  constructor(world: World, options: { readonly defaultMinIsr: number }) {
+  constructor(world: World, options: { readonly defaultMinIsr: number }, beforeDisaster?: Invariants) {
     const fail = (text: string) => world.fail(text);
     this.#world = world;
     this.#quorum = new QuorumInvariants(fail);
@@ -46,7 +46,8 @@ export class Invariants {
     this.#damage = new DamageInvariants(fail, world.coverage);
     this.#votes = new VoteInvariants(fail);
     this.#metadata = new MetadataInvariants(world, options);
-    const ledgers = this.#ledgers;
+    const ledgers = new Ledgers(beforeDisaster === undefined ? undefined : beforeDisaster.#ledgers);
+    this.#ledgers = ledgers;
     this.#eligibility = new EligibilityInvariants(world, ledgers);
     this.#transactions = new TransactionInvariants(fail, ledgers);
     this.#tables = new TableInvariants(fail);

@@ -15,7 +15,7 @@ export interface Ledger {
   readonly name: string;
   /** The offset after the last record that a leader reported as committed. */
   committedEnd: bigint;
-  /** The highest high watermark of any replica, also before records were given up. */
+  /** The highest high watermark of any replica, also before records were given up, and before a disaster. */
   everCommittedEnd: bigint;
   /**
    * The highest log start offset or expiry mark of any leader that `log_start/` has found rightful. A follower that ends
@@ -57,6 +57,11 @@ export interface Ledger {
 export class Ledgers {
   /** By topic id and index. */
   readonly #ledgers = new Map<string, Ledger>();
+  readonly #beforeDisaster: Ledgers | undefined;
+
+  constructor(beforeDisaster?: Ledgers) {
+    this.#beforeDisaster = beforeDisaster;
+  }
 
   find(topicId: string, index: number): Ledger | undefined {
     return this.#ledgers.get(`${topicId} ${index}`);
@@ -69,7 +74,7 @@ export class Ledgers {
       ledger = {
         name,
         committedEnd: 0n,
-        everCommittedEnd: 0n,
+        everCommittedEnd: this.#beforeDisaster?.find(topicId, index)?.everCommittedEnd ?? 0n,
         deletedEnd: 0n,
         tieredEnds: new Map(),
         epochs: [],

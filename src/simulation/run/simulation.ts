@@ -171,7 +171,7 @@ export class Simulation {
       rollingProperties,
     });
     if (profile.plot?.kind === 'disaster') {
-      this.#afterDisaster = new Invariants(world, { defaultMinIsr });
+      this.#afterDisaster = new Invariants(world, { defaultMinIsr }, this.#invariants);
       this.#disaster = new Disaster({
         world,
         kind: profile.plot.when,
