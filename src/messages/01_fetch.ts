@@ -66,6 +66,8 @@ export const FetchRequest = message(
     foundingId: string('12+', FOUNDING_ID),
     /** Odradek's own field: a replica that takes over the start of a compacted log reads as a consumer, but needs `expired`. */
     isAdopting: bool('12+', { default: false, ignorable: true, tag: OwnTag.expired }),
+    /** Odradek's own field: a replica that repairs its log reads as a consumer, but also what the other has not seen committed. */
+    readsWholeLog: bool('12+', { default: false, ignorable: true, tag: OwnTag.readsWholeLog }),
   },
 );
 export type FetchRequest = MessageOf<typeof FetchRequest>;

@@ -16,6 +16,7 @@ export const OwnTag = {
   machine: 10_070,
   release: 10_080,
   expired: 10_090,
+  readsWholeLog: 10_091,
   healthReports: 10_100,
   health: 10_101,
   condition: 10_120,

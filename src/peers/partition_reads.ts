@@ -94,8 +94,9 @@ interface FetchOptions {
   readonly maxBytes: number;
   /** Whether to read as with read_committed. `AbortedBatches` then tells what to skip. */
   readonly onlyCommitted?: boolean;
-  /** See the field of Fetch. */
+  /** See the fields of Fetch. */
   readonly isAdopting?: boolean;
+  readonly readsWholeLog?: boolean;
 }
 
 export type FetchedPartition = FetchResponse['responses'][number]['partitions'][number];
@@ -107,7 +108,7 @@ export type FetchedPartition = FetchResponse['responses'][number]['partitions'][
 export async function fetchOnce(
   { endpoint, peers, ...options }: Peer,
   reads: readonly Read[],
-  { isAdopting, maxBytes, onlyCommitted = false }: FetchOptions,
+  { isAdopting, readsWholeLog, maxBytes, onlyCommitted = false }: FetchOptions,
 ): Promise<(FetchedPartition | Failure)[]> {
   const topics = Array.from(
     groupBy(reads, each => each.topic),
@@ -130,6 +131,7 @@ export async function fetchOnce(
     topics,
     forgottenTopicsData: [],
     isAdopting,
+    readsWholeLog,
   };
   const hasIds = reads.every(({ topicId }) => topicId !== undefined);
   const response = await peers.send(

@@ -45,6 +45,8 @@ export interface FetchBounds {
   readonly follower?: FetchingFollower | undefined;
   /** Whether the consumer is a replica that takes over the start of a compacted log (repair/adopt_compaction.ts). */
   readonly isAdopting?: boolean;
+  /** Whether the consumer is a replica that repairs its log, and takes only batches of its own leader epochs. */
+  readonly readsWholeLog?: boolean;
   /** Whether batches without records are left out. kafkajs never gets past such a batch, and kafka-go panics at two. */
   readonly needsRecords?: boolean;
   /** Partitions of a follower's request that are not among the targets, because nothing happens in them. */
@@ -350,7 +352,7 @@ export class FetchOperation implements AppendWatcher {
     if (failed(partition)) return failedFetch(want, partition);
     const { follower, isReadCommitted, mayReadFollowers } = this.#bounds;
     const log = mayReadFollowers
-      ? partition.readableLog(want.currentLeaderEpoch)
+      ? partition.readableLog(want.currentLeaderEpoch, this.#bounds.readsWholeLog)
       : partition.leaderLog(want.currentLeaderEpoch);
     if (failed(log)) return failedFetch(want, log);
     // Another broker may lead by now. The consumer would wait here for records that are written there.
@@ -441,8 +443,9 @@ export class FetchOperation implements AppendWatcher {
   }
 
   #visibleEnd(log: PartitionLog): Offset {
-    if (this.#bounds.follower !== undefined) return log.endOffset;
-    return this.#bounds.isReadCommitted ? log.lastStableOffset : log.highWatermark;
+    const { follower, isReadCommitted, readsWholeLog } = this.#bounds;
+    if (isReadCommitted) return log.lastStableOffset;
+    return follower !== undefined || readsWholeLog === true ? log.endOffset : log.highWatermark;
   }
 
   async #readSlowly(

@@ -298,9 +298,12 @@ export class Partition {
     return this.#leader.isolationFailure(orEligible);
   }
 
-  /** Like {@link leaderLog}, but also for confirmed followers: for consumers that read the nearest replica (KIP-392). */
-  readableLog(currentEpoch: RequestedEpoch = -1): PartitionLog | Failure {
-    const isFollower = this.#role.kind === 'following' && this.asFollower.isConfirmed;
+  /**
+   * Like {@link leaderLog}, but also for confirmed followers: for consumers that read the nearest replica (KIP-392).
+   * @param isForRepair whether any follower will do: one that waits at its leader's damage is never confirmed
+   */
+  readableLog(currentEpoch: RequestedEpoch = -1, isForRepair = false): PartitionLog | Failure {
+    const isFollower = this.#role.kind === 'following' && (isForRepair || this.asFollower.isConfirmed);
     return this.#usableLog(currentEpoch, this.isLeader || isFollower);
   }
 

@@ -104,6 +104,7 @@ export async function handleFetch(
     isReadCommitted: follower === undefined && request.isolationLevel === READ_COMMITTED,
     follower,
     isAdopting: request.isAdopting && access.allows('CLUSTER_ACTION Cluster'),
+    readsWholeLog: request.readsWholeLog && access.allows('CLUSTER_ACTION Cluster'),
     // Mirrors and repairs fetch as consumers, and need the producers and epochs in the headers of all batches.
     needsRecords: follower === undefined && traitsOf(context).needsRecords,
     idle: follower && idleTargets(session, context, options),

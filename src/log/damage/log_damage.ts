@@ -100,6 +100,11 @@ export class LogDamage {
     this.#markedSegments = markedSegments;
     for (const segment of segments) this.#add(segment, segment.file.holes, true);
     if (this.places.length === 0) return;
+    // An earlier process may have ended between the repair of a part and its replay. It gave up no place before the replay.
+    this.#awaitsReplay = this.places.find(
+      ({ hole, segment }) =>
+        markedSegments.includes(segment.baseOffset) && losses.every(({ offset }) => offset !== hole.offset),
+    );
     let end = () => {};
     const tried = new Promise<void>(resolve => {
       end = resolve;
@@ -256,7 +261,7 @@ export class LogDamage {
     this.#markedSegments = baseOffsets;
   }
 
-  /** To be called when a place has its records again. */
+  /** To be called when a place has its records again, or some of them. */
   repaired(place: DamagedPlace): void {
     const { hole, wasSkippedByReplay } = place;
     if (wasSkippedByReplay && (this.#awaitsReplay?.hole.offset ?? hole.offset) >= hole.offset)

@@ -132,6 +132,7 @@ export class LogRepair {
         const leaderEpoch = this.#core.epochs.epochAt(offset) ?? hole.leaderEpoch;
         place.hole = { ...hole, position, offset, leaderEpoch };
         place.substitutes = undefined;
+        this.#core.damage.repaired(place);
       }
       file.holes = file.holes.flatMap(each => (each !== hole ? [each] : isWhole ? [] : [place.hole]));
       if (isWhole) await whileRepairing([place], () => this.#reindex(place));

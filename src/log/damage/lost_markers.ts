@@ -46,7 +46,8 @@ export async function substitutesFor(core: TransactionalLog, place: DamagedPlace
   const batches: RecordBatch[] = [];
   const fillUpTo = (endOffset: Offset) => {
     const offset = batches.at(-1)?.nextOffset ?? hole.offset;
-    if (offset < endOffset) batches.push(...fillersOf({ ...hole, offset, endOffset }, core.epochs));
+    const leaderEpoch = core.epochs.epochAt(offset) ?? hole.leaderEpoch;
+    if (offset < endOffset) batches.push(...fillersOf({ offset, endOffset, leaderEpoch }, core.epochs));
   };
   for (const { producer, offset } of aborts) {
     fillUpTo(offset);

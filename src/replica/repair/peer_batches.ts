@@ -35,6 +35,8 @@ interface Peer extends Pick<Source, 'partition' | 'dropsAborted'> {
   readonly isLeader: boolean;
   /** Whether the batches are for adopt_compaction.ts. */
   readonly isAdopting: boolean;
+  /** See the field of Fetch. */
+  readonly readsWholeLog: boolean;
 }
 
 interface Source {
@@ -57,7 +59,7 @@ interface PeerBatches {
   readonly hasGap: boolean;
 }
 
-/** Fetches the committed batches of a hole from another replica, leader or not. */
+/** Fetches the batches of a hole from another replica, leader or not. */
 export async function peerBatches(
   source: Source,
   hole: Pick<Hole, 'offset' | 'endOffset'>,
@@ -142,14 +144,14 @@ export async function fetchFromTier({ tiering: { remote } }: PartitionLog, offse
 }
 
 export async function fetchFromPeer(
-  { peers, endpoint, isLeader, partition, dropsAborted, isAdopting }: Peer,
+  { peers, endpoint, isLeader, partition, dropsAborted, isAdopting, readsWholeLog }: Peer,
   fetchOffset: Offset,
 ): Promise<Fetched> {
   const { index, topic, topicId } = partition;
   const [answer] = await fetchOnce(
     { peers, endpoint, timeoutMs: REQUEST_TIMEOUT_MS, minVersion: MIN_FETCH_VERSION },
     [{ topic, topicId, partition: index, offset: fetchOffset, maxBytes: FETCH_BYTES }],
-    { maxBytes: FETCH_BYTES, onlyCommitted: dropsAborted, isAdopting },
+    { maxBytes: FETCH_BYTES, onlyCommitted: dropsAborted, isAdopting, readsWholeLog },
   );
   if (answer === undefined || failed(answer)) return 'unreachable';
   // A follower's hole goes when it follows its leader's log start, or truncates its log.

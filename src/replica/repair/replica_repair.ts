@@ -8,7 +8,7 @@ import type { Segment } from '../../log/segments/segment.ts';
 import { sizeOf } from '../../log/size_of.ts';
 import type { Failure } from '../../model/failure.ts';
 import { failed } from '../../model/failure.ts';
-import type { NodeId } from '../../model/ids.ts';
+import type { NodeId, Offset } from '../../model/ids.ts';
 import type { Clock, Logger, Timer } from '../../model/ports.ts';
 import type { PeerSender } from '../../peers/peer_sender.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
@@ -37,6 +37,12 @@ export interface ReplicaRepairOptions {
   readonly settings: () => BrokerSettings;
   /** Called when a leader has found damage, so that the controller can elect another. */
   readonly leaderDamaged: () => void;
+}
+
+interface Attempt {
+  readonly isAdopting?: boolean;
+  /** Whether the place is given up if this attempt fails. */
+  readonly isLast?: boolean;
 }
 
 /** The pause between two attempts while readers wait, and after they were let past the damage. */
@@ -241,7 +247,7 @@ export class ReplicaRepair {
     const tier = partition.config.remoteStorageEnable ? ([TIER] as const) : [];
     for (const source of new Set([...partition.isr, ...partition.replicas, ...tier])) {
       if (source === nodeId) continue;
-      const copied = await this.#copyFrom(source, partition, place);
+      const copied = await this.#copyFrom(source, partition, place, isLast);
       if (typeof copied !== 'string' || copied === 'no room') this.#offered.add(place);
       const result = typeof copied === 'string' ? copied : await this.#adopt(source, partition, place);
       if (typeof copied !== 'string') holeOnly = copied;
@@ -342,16 +348,19 @@ export class ReplicaRepair {
   #fetcherOf(
     id: NodeId | typeof TIER,
     partition: Partition,
-    { hole, isAdopting = false }: { readonly hole: Hole; readonly isAdopting?: boolean },
+    { hole, isAdopting = false, isLast = false }: Attempt & { readonly hole: Hole },
   ): BatchFetcher | NoBatches {
     const { cluster, peers } = this.#options;
     if (this.#unreachable.has(id)) return 'unreachable';
     if (id === TIER) return offset => fetchFromTier(partition.log!, offset);
     const endpoint = cluster.endpoint(id);
     if (endpoint === undefined || !cluster.isAlive(id)) return 'unreachable';
-    const followerEnd = partition.leadership?.follower(id)?.endOffset ?? -1n;
-    if (followerEnd >= 0n && followerEnd <= hole.offset) return 'lacks';
-    const peer = { peers, endpoint, isLeader: id === partition.leader, partition, isAdopting };
+    const followerEnd = followerEndOf(partition, id);
+    if (followerEnd !== undefined && followerEnd <= hole.offset) return 'lacks';
+    // A follower that has fetched agrees with this log. Another replica may not. It would end the wait too early, and in a
+    // compacted log its other records would pass for a gap.
+    const readsWholeLog = followerEnd !== undefined || (isLast && !partition.config.cleanupPolicy.compact);
+    const peer = { peers, endpoint, isLeader: id === partition.leader, partition, isAdopting, readsWholeLog };
     return async (offset, dropsAborted) =>
       this.#state === 'repairing' ? await fetchFromPeer({ ...peer, dropsAborted }, offset) : 'behind';
   }
@@ -360,10 +369,11 @@ export class ReplicaRepair {
     id: NodeId | typeof TIER,
     partition: Partition,
     place: DamagedPlace,
+    isLast: boolean,
   ): Promise<'repaired' | 'no room' | NoBatches | HoleBatches> {
     const { config, repair } = partition.log!;
     const { compact } = config.cleanupPolicy;
-    const fetcher = this.#fetcherOf(id, partition, place);
+    const fetcher = this.#fetcherOf(id, partition, { hole: place.hole, isLast });
     if (typeof fetcher === 'string') return fetcher;
     const source = { fetcher, partition, maxBytes: STEP_BYTES, dropsAborted: false };
     // A log has gaps without compaction too: if it was compacted once, or is a copy of one that was. There a gap may also
@@ -378,7 +388,8 @@ export class ReplicaRepair {
       const isComplete = found.nextOffset === undefined;
       if ((isComplete || isExact) && end === hole.endPosition)
         return (await repair.overwrite(place, found.batches)) ? 'repaired' : 'behind';
-      if (!compact && (isExact || !found.hasGap)) {
+      const takesParts = !compact || (!isComplete && takesCompactedPart(partition, id, place));
+      if (takesParts && (isExact || !found.hasGap)) {
         if (!isComplete && (await repair.overwrite(place, found.batches))) continue;
         if (isExact) return 'behind';
         if (isComplete) return found.batches;
@@ -402,6 +413,22 @@ export class ReplicaRepair {
       { ...fieldsOf(partition, place), keptIn: lossPath(directory, place.hole) },
     );
   }
+}
+
+/** Undefined unless the broker has fetched from this leader. */
+function followerEndOf({ leadership }: Partition, id: NodeId | typeof TIER): Offset | undefined {
+  const endOffset = id === TIER ? undefined : leadership?.follower(id)?.endOffset;
+  return endOffset !== undefined && endOffset >= 0n ? endOffset : undefined;
+}
+
+/**
+ * Whether a compacted log takes the start of a place from a follower that ends inside it. The follower may have compacted less:
+ * its values need their tombstones, and its aborted records need the replay that lists them again.
+ */
+function takesCompactedPart(partition: Partition, id: NodeId | typeof TIER, place: DamagedPlace): boolean {
+  const { endOffset, offset } = place.hole;
+  const endsInside = (followerEndOf(partition, id) ?? endOffset) < endOffset;
+  return endsInside && place.wasSkippedByReplay && partition.log!.expiry.above(offset) === undefined;
 }
 
 function fieldsOf({ name }: Partition, { segment, hole: { position, offset, endOffset } }: DamagedPlace) {

@@ -39,7 +39,7 @@ export const DISASTER_MUTANTS: readonly Mutant[] = [
     name: 'serve-given-up-records',
     bug: 'a returning follower serves consumers records that the recovery has given up',
     file: 'replica/partition.ts',
-    find: ' && this.asFollower.isConfirmed',
+    find: ' && (isForRepair || this.asFollower.isConfirmed)',
     replace: '',
     profile: PROFILES.ruins,
   },
