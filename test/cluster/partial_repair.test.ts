@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { splitBatches } from '../../src/records/split_batches.ts';
 import { numbered, TrashWorld } from '../trash/trash_world.ts';
-import { acceptAll, diskOf, FOLDER, lossesIn, start, stateOf, stop } from './stopped_brokers.ts';
+import { acceptAll, diskOf, FOLDER, lossesIn, partitionOf, start, stateOf, stop } from './stopped_brokers.ts';
 
 const segment = (baseOffset: number) => `${FOLDER}/${String(baseOffset).padStart(20, '0')}`;
 const HELD = [...numbered(0, 15), ...numbered(18, 20)];
@@ -57,4 +58,27 @@ test('aborted records stay hidden after a crash between the repair of a part and
   await world.until(() => stateOf(world).isr.length === 3);
   await stop(world, 3, 4);
   assert.deepEqual(await world.read('orders'), HELD);
+});
+
+test('no committed records are served between the repair of a part and its replay', async () => {
+  const world = await leaderWithoutLastSegments();
+  await start(world, 2);
+  await world.time.advance(1_000);
+  const { damage, repair } = partitionOf(world, 2).log!;
+  const part = diskOf(world, 3).open(`${segment(14)}.log`, 'read');
+  const { batches } = splitBatches(part.readNow(0, part.sizeBytes));
+  assert.equal(damage.transactionsRefusal, undefined);
+  assert.equal(await world.time.run(repair.overwrite(damage.places[0]!, batches)), true);
+  assert.notEqual(damage.transactionsRefusal, undefined);
+});
+
+test('a place that readers skip takes no part, whose transaction would stay open', async () => {
+  const world = await leaderWithoutLastSegments();
+  await start(world, 2);
+  await world.time.advance(330_000);
+  await start(world, 3);
+  await world.time.advance(5_000);
+  await acceptAll(world);
+  await world.until(() => stateOf(world).hasLeader);
+  assert.deepEqual(await world.read('orders'), numbered(0, 14));
 });

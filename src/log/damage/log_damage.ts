@@ -381,7 +381,8 @@ export class LogDamage {
     const { producers, oldestTransaction } = this.#core.producers;
     const hasTransactions =
       oldestTransaction !== undefined || [...producers].some(({ coordinatorEpoch }) => coordinatorEpoch >= 0);
-    return hasTransactions ? this.#waiting(place) : undefined;
+    // Repaired records may have the only transactions.
+    return hasTransactions || this.#awaitsReplay !== undefined ? this.#waiting(place) : undefined;
   }
 
   /** Says that a producer's last batch may be a damaged one, so that its next one seems to leave a gap. */

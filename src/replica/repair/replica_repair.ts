@@ -388,8 +388,12 @@ export class ReplicaRepair {
       const isComplete = found.nextOffset === undefined;
       if ((isComplete || isExact) && end === hole.endPosition)
         return (await repair.overwrite(place, found.batches)) ? 'repaired' : 'behind';
-      const takesParts = !compact || (!isComplete && takesCompactedPart(partition, id, place));
-      if (takesParts && (isExact || !found.hasGap)) {
+      // A part may open a transaction, and the rest of a place that is skipped already gets no abort marker.
+      const takesPart =
+        !isComplete &&
+        place.state === 'waiting' &&
+        (!compact || takesCompactedPart(partition, id, place, found.batches));
+      if ((takesPart || (!compact && (isComplete || isExact))) && (isExact || !found.hasGap)) {
         if (!isComplete && (await repair.overwrite(place, found.batches))) continue;
         if (isExact) return 'behind';
         if (isComplete) return found.batches;
@@ -422,13 +426,21 @@ function followerEndOf({ leadership }: Partition, id: NodeId | typeof TIER): Off
 }
 
 /**
- * Whether a compacted log takes the start of a place from a follower that ends inside it. The follower may have compacted less:
- * its values need their tombstones, and its aborted records need the replay that lists them again.
+ * Whether a compacted log takes the start of a place from a follower that ends inside it. The follower must have removed no
+ * record there. This log may have: the follower's values need their tombstones, and its aborted records need a replay.
  */
-function takesCompactedPart(partition: Partition, id: NodeId | typeof TIER, place: DamagedPlace): boolean {
+function takesCompactedPart(
+  partition: Partition,
+  id: NodeId | typeof TIER,
+  place: DamagedPlace,
+  batches: readonly RecordBatch[],
+): boolean {
   const { endOffset, offset } = place.hole;
   const endsInside = (followerEndOf(partition, id) ?? endOffset) < endOffset;
-  return endsInside && place.wasSkippedByReplay && partition.log!.expiry.above(offset) === undefined;
+  const isWhole = batches.every(each => BigInt(each.recordCount) === each.nextOffset - each.baseOffset);
+  return (
+    endsInside && isWhole && place.wasSkippedByReplay && partition.log!.expiry.above(offset) === undefined
+  );
 }
 
 function fieldsOf({ name }: Partition, { segment, hole: { position, offset, endOffset } }: DamagedPlace) {
