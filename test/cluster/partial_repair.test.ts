@@ -82,3 +82,22 @@ test('a place that readers skip takes no part, whose transaction would stay open
   await world.until(() => stateOf(world).hasLeader);
   assert.deepEqual(await world.read('orders'), numbered(0, 14));
 });
+
+test('a skipped place gets an abort marker when the repair of an earlier place opens a transaction', async () => {
+  const world = await TrashWorld.start(3, ['log.damage.wait.ms=10000']);
+  await world.create('orders');
+  await world.write('orders', 0, 17);
+  await world.transact('orders', 'open');
+  await world.write('orders', 19, 30);
+  await stop(world, 3, 4);
+  await world.write('orders', 30, 50);
+  await stop(world, 2);
+  const disk = diskOf(world, 2);
+  for (const name of disk.list(FOLDER)) if (Number.parseInt(name, 10) >= 14) disk.remove(`${FOLDER}/${name}`);
+  await start(world, 2);
+  await world.time.advance(20_000);
+  await start(world, 3, 4);
+  await world.time.advance(30_000);
+  const { highWatermark, lastStableOffset } = partitionOf(world, 2).log!;
+  assert.deepEqual([highWatermark, lastStableOffset], [50n, 50n]);
+});

@@ -264,6 +264,9 @@ export class LogDamage {
   /** To be called when a place has its records again, or some of them. */
   repaired(place: DamagedPlace): void {
     const { hole, wasSkippedByReplay } = place;
+    // The records may open a transaction whose marker was in a later place, so that place has to be judged again.
+    for (const later of wasSkippedByReplay ? this.#places : [])
+      if (later.state === 'skipped' && later.hole.offset > hole.offset) later.state = 'waiting';
     if (wasSkippedByReplay && (this.#awaitsReplay?.hole.offset ?? hole.offset) >= hole.offset)
       this.#awaitsReplay = place;
   }

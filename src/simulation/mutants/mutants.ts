@@ -127,7 +127,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'uncommitted-reads',
     bug: 'consumers read uncommitted records',
     file: 'replica/fetch_operation.ts',
-    find: 'return this.#bounds.isReadCommitted ? log.lastStableOffset : log.highWatermark;',
+    find: 'if (isReadCommitted) return log.lastStableOffset;',
     replace: 'return log.endOffset;',
   },
   {
