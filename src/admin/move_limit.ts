@@ -7,7 +7,7 @@ import {
 } from '../client/admin/configs.ts';
 import { listReassignments } from '../client/admin/reassignments.ts';
 import type { ClusterClient } from '../client/cluster_client.ts';
-import type { PlannedMove } from '../controller/healing/plan_moves.ts';
+import type { PlannedMove } from '../controller/placement/layout.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { splitList } from '../settings/setting.ts';

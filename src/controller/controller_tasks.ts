@@ -213,12 +213,15 @@ export class ControllerTasks {
 
   /**
    * Runs one healing round. If it needs fresh disk reports, asks for them and runs another round when they are there.
+   * So does a new plan for balance.
    */
   async #heal(): Promise<void> {
     const { disks, image } = this.#active;
     const wanted = this.#healOnce();
     const hasNews = await disks.refresh(image.cluster.brokers, wanted);
     if (hasNews && wanted.isUrgent && !this.#active.hasEnded) this.#healOnce();
+    const hasPlan = !this.#active.hasEnded && (await this.#healing.balancer.planIfDue(this.#active));
+    if (hasPlan && !this.#active.hasEnded) this.#healOnce();
   }
 
   /** @returns the log sizes that the next round needs */

@@ -45,6 +45,8 @@ const DescribeLogDirsResponse = message(
           isFutureKey: bool('0+'),
           /** Only Odradek: the size of the partition in tiered storage. */
           remoteSize: int64('2+', { tag: OwnTag.remoteSize, ignorable: true }),
+          /** Only Odradek: the bytes that this replica has exchanged with clients since it was opened. */
+          servedBytes: int64('2+', { tag: OwnTag.servedBytes, ignorable: true }),
         }),
       }),
       totalBytes: int64('4+', { default: -1n, ignorable: true }),

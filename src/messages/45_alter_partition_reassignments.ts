@@ -1,4 +1,5 @@
 import { api, array, bool, int16, int32, type MessageOf, message, string } from '../protocol/schema.ts';
+import { OwnTag } from './own_tags.ts';
 
 /* Starts or cancels moving replicas of partitions to other brokers (KIP-455). */
 
@@ -12,6 +13,8 @@ export const AlterPartitionReassignmentsRequest = message(
       partitions: array('0+', {
         partitionIndex: int32('0+'),
         replicas: array('0+', 'int32', { nullable: '0+', default: null }),
+        /** Odradek's own field: a `MoveReason`. */
+        moveReason: string('0+', { tag: OwnTag.moveReason, ignorable: true }),
       }),
     }),
   },

@@ -1,4 +1,5 @@
 import { api, array, int16, int32, type MessageOf, message, string } from '../protocol/schema.ts';
+import { OwnTag } from './own_tags.ts';
 
 /* Lists the reassignments in progress. */
 
@@ -31,6 +32,8 @@ export const ListPartitionReassignmentsResponse = message(
         replicas: array('0+', 'int32'),
         addingReplicas: array('0+', 'int32'),
         removingReplicas: array('0+', 'int32'),
+        /** Odradek's own field: a `MoveReason`. */
+        moveReason: string('0+', { tag: OwnTag.moveReason, ignorable: true }),
       }),
     }),
   },

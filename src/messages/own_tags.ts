@@ -45,4 +45,6 @@ export const OwnTag = {
   hasTier: 10_375,
   registryCall: 10_400,
   lingers: 10_420,
+  moveReason: 10_440,
+  servedBytes: 10_441,
 } as const;

@@ -93,6 +93,8 @@ export class Partition {
   readonly topicId: Uuid;
   readonly index: PartitionIndex;
   readonly asFollower: FollowerReplication;
+  /** The bytes of records that clients have written and read here. */
+  servedBytes = 0;
   readonly #leader: LeaderReplication<Partition>;
   readonly #progress = new PartitionProgress<Partition>(this);
   readonly #environment: PartitionEnvironment;

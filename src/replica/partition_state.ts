@@ -1,5 +1,6 @@
 import { assert } from '../model/assert.ts';
 import type { LeaderEpoch, NodeId, Uuid } from '../model/ids.ts';
+import type { MoveReason } from '../model/move_reason.ts';
 
 /** The part of a partition's metadata that its replicas use. */
 export interface PartitionState {
@@ -12,6 +13,7 @@ export interface PartitionState {
   readonly replicas: readonly NodeId[];
   /** Those that a reassignment adds. */
   readonly addingReplicas?: readonly NodeId[];
+  readonly moveReason?: MoveReason | undefined;
   /** The log directory of each replica. */
   readonly directories?: readonly Uuid[];
   /** In-sync replicas. */

@@ -13,6 +13,7 @@ import type { PeerClient } from '../peers/peer_client.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
 import type { MessageOf } from '../protocol/schema.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
+import type { BalanceThrottle } from './balance_throttle.ts';
 import { FetchWarnings } from './fetch_warnings.ts';
 import type { RecordGuardians } from './followed_partition.ts';
 import { type FetchPosition, FollowedPartition, isSamePosition } from './followed_partition.ts';
@@ -39,6 +40,7 @@ export interface ReplicaFetcherOptions extends RecordGuardians {
   readonly clock: Clock;
   readonly settings: () => BrokerSettings;
   readonly throttle: ReplicationThrottle;
+  readonly balanceThrottle: BalanceThrottle;
   readonly topicStatistics: TopicStatistics;
 }
 
@@ -446,19 +448,30 @@ export class ReplicaFetcher {
    * throttled.
    */
   #reviewThrottled(): void {
-    const { throttle, nodeId } = this.#options;
-    if (!throttle.isLimited && this.#throttled.size === 0) return;
-    const isExceeded = throttle.isExceeded();
-    for (const followed of [...this.#throttled]) if (!isExceeded) this.#setReady(followed);
-    if (!isExceeded) return;
+    const { balanceThrottle, throttle, nodeId } = this.#options;
+    const exceeded = {
+      operator: throttle.isLimited && throttle.isExceeded(),
+      balance: balanceThrottle.isExceeded(),
+    };
+    if (!exceeded.operator && !exceeded.balance && this.#throttled.size === 0) return;
+    const mustWait = ({ partition }: FollowedPartition) => {
+      const limit = this.#limitOf(partition);
+      return limit !== undefined && exceeded[limit] && !partition.isr.includes(nodeId);
+    };
+    for (const followed of [...this.#throttled]) if (!mustWait(followed)) this.#setReady(followed);
     for (const followed of this.#followed.values()) {
-      const { partition, status } = followed;
-      if (status !== 'ready' || partition.isr.includes(nodeId) || !throttle.concerns(partition, nodeId))
-        continue;
+      if (followed.status !== 'ready' || !mustWait(followed)) continue;
       this.#exclude(followed);
       followed.status = 'throttled';
       this.#throttled.add(followed);
     }
+  }
+
+  /** An operator's throttle takes the place of the limit for balance. */
+  #limitOf(partition: Partition): 'operator' | 'balance' | undefined {
+    const { balanceThrottle, nodeId, throttle } = this.#options;
+    if (throttle.isLimited && throttle.concerns(partition, nodeId)) return 'operator';
+    return balanceThrottle.concerns(partition, nodeId) ? 'balance' : undefined;
   }
 
   async #handleResponse({ responses }: MessageOf<typeof FetchResponse>): Promise<void> {
@@ -519,6 +532,7 @@ export class ReplicaFetcher {
     if (records.length > 0) this.#uncache(followed);
     const gaps = openGapsIn(records);
     if (gaps.length > 0) closeGapsIn(records);
+    const { endOffset } = log;
     const appended = partition.asFollower.appendFetched(followed.role, {
       records,
       isLent: this.#options.buffers?.owns(records) === true,
@@ -536,9 +550,15 @@ export class ReplicaFetcher {
       void followed.forgetCopiedLosses({
         isLevel: records.length === 0 && log.endOffset >= data.highWatermark,
       });
-    const { throttle, nodeId, topicStatistics } = this.#options;
+    const { balanceThrottle, throttle, topicStatistics } = this.#options;
     if (records.length > 0) topicStatistics.add(partition.topic, 'replicationBytesIn', records.length);
-    if (throttle.isLimited && throttle.concerns(partition, nodeId)) throttle.record(records.length);
+    const limit = this.#limitOf(partition);
+    if (limit === 'operator') throttle.record(records.length);
+    else if (limit === 'balance') {
+      const offsets = Number(log.endOffset - endOffset);
+      const leaderHighWatermark = asOffset(data.highWatermark);
+      balanceThrottle.record(partition, { bytes: records.length, offsets, leaderHighWatermark });
+    }
     if (appended instanceof Promise) this.#busy(followed, followed.durableAfter(appended));
     else if (log.durableOffset < log.endOffset) this.#busy(followed, log.awaitDurable(log.endOffset));
     else this.#changed.add(followed);

@@ -11,6 +11,7 @@ import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
 import { partitionSettings } from '../settings/topic_settings.ts';
 import { Admission } from './admission.ts';
+import { BalanceThrottle } from './balance_throttle.ts';
 import { Disputes } from './disputes.ts';
 import { EarlierCopies } from './earlier_copies.ts';
 import { FollowerWaits } from './follower_waits.ts';
@@ -103,6 +104,7 @@ export class ReplicaManager {
       ...options,
       disputes: this.disputes,
       throttle: new ReplicationThrottle({ clock, settings, side: 'follower' }),
+      balanceThrottle: new BalanceThrottle(clock, () => settings().selfHealingBalanceBytesPerSecond),
       topicStatistics: this.topicStatistics,
     });
     const earlierCopies = new EarlierCopies(options);

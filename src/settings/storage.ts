@@ -17,6 +17,7 @@ import type { Properties } from './values.ts';
 export const STORAGE_KEYS = {
   alertSilences: 'alerts.silences',
   alertState: 'alerts.state',
+  brokerShares: 'self.healing.shares',
   impairments: 'broker.impairments',
   mirrorDefinition: 'mirror.definition',
   mirrorLargeDefinition: 'mirror.large.definition',

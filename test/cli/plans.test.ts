@@ -1,69 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type HealthFacts, judgeHealth } from '../../src/cli/cluster/health_verdict.ts';
-import { planMoves } from '../../src/controller/healing/plan_moves.ts';
-import { asPartitionIndex } from '../../src/model/ids.ts';
-
-const placed = (index: number, replicas: readonly number[]) => ({
-  topic: 'events',
-  partition: asPartitionIndex(index),
-  replicas,
-});
-const brokers = (...ids: readonly number[]) => ids.map(id => ({ id, rack: null, machine: null }));
-const shown = (moves: ReturnType<typeof planMoves>) =>
-  Object.fromEntries(moves.map(({ partition, replicas }) => [partition, replicas]));
-
-test('replicas on allowed brokers stay, and the others go to the brokers with the fewest', () => {
-  const partitions = [placed(0, [1, 2]), placed(1, [2, 3]), placed(2, [3, 1])];
-  assert.deepEqual(planMoves(partitions, { brokers: brokers(1, 2, 3) }), []);
-  assert.deepEqual(shown(planMoves(partitions, { brokers: brokers(1, 2, 4) })), {
-    1: [2, 4],
-    2: [4, 1],
-  });
-});
-
-test('more and fewer replicas', () => {
-  const partitions = [placed(0, [1]), placed(1, [2]), placed(2, [3])];
-  const more = planMoves(partitions, { brokers: brokers(1, 2, 3), replicationFactor: 3 });
-  for (const { before, replicas } of more) {
-    assert.equal(replicas[0], before[0], 'the leader stays');
-    assert.deepEqual([...replicas].sort(), [1, 2, 3]);
-  }
-  const fewer = planMoves([placed(0, [2, 1, 3])], { brokers: brokers(1, 2, 3), replicationFactor: 2 });
-  assert.deepEqual(shown(fewer), { 0: [2, 1] });
-});
-
-test('the leaders and replicas of a removed broker are distributed evenly', () => {
-  const partitions = Array.from({ length: 12 }, (_, index) => placed(index, [1, 2 + (index % 3)]));
-  const moves = planMoves(partitions, { brokers: brokers(2, 3, 4) });
-  assert.equal(moves.length, 12);
-  const leaders = [2, 3, 4].map(id => moves.filter(({ replicas }) => replicas[0] === id).length);
-  const replicas = [2, 3, 4].map(id => moves.filter(move => move.replicas.includes(id)).length);
-  assert.deepEqual(leaders, [4, 4, 4]);
-  assert.ok(Math.max(...replicas) - Math.min(...replicas) <= 1, `replicas ${replicas}`);
-  for (const move of moves) assert.equal(new Set(move.replicas).size, 2);
-});
-
-test('replicas go to different racks if possible', () => {
-  const racked = [
-    { id: 1, rack: 'a', machine: null },
-    { id: 2, rack: 'a', machine: null },
-    { id: 3, rack: 'b', machine: null },
-  ];
-  const moves = planMoves([placed(0, [1]), placed(1, [2])], { brokers: racked, replicationFactor: 2 });
-  assert.deepEqual(shown(moves), { 0: [1, 3], 1: [2, 3] });
-});
-
-test('replicas go to different machines, even in a rack that has one already', () => {
-  const brokersOf = [
-    { id: 1, rack: 'a', machine: 'm1' },
-    { id: 2, rack: 'a', machine: 'm1' },
-    { id: 3, rack: 'b', machine: 'm2' },
-    { id: 4, rack: 'b', machine: 'm3' },
-  ];
-  const moves = planMoves([placed(0, [1])], { brokers: brokersOf, replicationFactor: 3 });
-  assert.deepEqual(shown(moves), { 0: [1, 3, 4] });
-});
 
 const BROKER = { id: 1, machine: null, isFenced: false, isReachable: true };
 const HEALTHY: HealthFacts = {

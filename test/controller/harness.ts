@@ -13,7 +13,7 @@ import type { TopicImage } from '../../src/metadata/image/topics_image.ts';
 import { MetadataPublisher } from '../../src/metadata/metadata_publisher.ts';
 import type { MetadataRecord } from '../../src/metadata/metadata_record.ts';
 import { Failure } from '../../src/model/failure.ts';
-import { asNodeId } from '../../src/model/ids.ts';
+import { asNodeId, asPartitionIndex, type NodeId } from '../../src/model/ids.ts';
 import { decode, encodeToBuffer } from '../../src/protocol/codec.ts';
 import type { Message, MessageInput, MessageOf } from '../../src/protocol/schema.ts';
 import { parseVersions } from '../../src/protocol/versions.ts';
@@ -118,7 +118,8 @@ export class Harness {
       clusterId: CLUSTER_ID,
       clock,
       random: new SeededRandom(1),
-      describeDisks: (broker, logs) => Promise.resolve(this.disks(broker.id, logs)),
+      describeDisks: (broker, logs) =>
+        Promise.resolve(this.disks(broker.id, logs === 'all' ? this.#logsOf(broker.id) : logs)),
       logger,
       node,
       voterIds: () => voterIds.map(asNodeId),
@@ -127,6 +128,17 @@ export class Harness {
     });
     this.publisher.subscribe('controller', this.controller);
     this.publisher.start();
+  }
+
+  #logsOf(id: NodeId): LogNames {
+    return new Map(
+      Array.from(this.image.topics.all(), ({ name, partitions }) => [
+        name,
+        new Set(
+          partitions.flatMap(({ replicas }, index) => (replicas.includes(id) ? asPartitionIndex(index) : [])),
+        ),
+      ]),
+    );
   }
 
   /** Makes this node the leader and commits its first records. */

@@ -1,11 +1,28 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type PlaceableBroker, placeReplicas } from '../../src/controller/topics/replica_placement.ts';
+import { placeReplicas } from '../../src/controller/placement/new_replicas.ts';
+import type { BrokerInRack } from '../../src/controller/placement/spread.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { asNodeId, type NodeId } from '../../src/model/ids.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
 import fc from '../support/properties.ts';
+
+type PlaceableBroker = BrokerInRack & { readonly id: NodeId; readonly fenced: boolean };
+
+function tryPlace(
+  all: readonly PlaceableBroker[],
+  count: number,
+  replicationFactor: number,
+  seed: number,
+  existing: number[][] = [],
+) {
+  const facts = all.map(each => ({
+    ...each,
+    stance: each.fenced ? ('reluctant' as const) : ('open' as const),
+  }));
+  return placeReplicas({ brokers: facts, count, replicationFactor, existing }, new SeededRandom(seed));
+}
 
 function brokers(count: number, rackCount = 0): PlaceableBroker[] {
   return Array.from({ length: count }, (_, index) => ({
@@ -17,7 +34,7 @@ function brokers(count: number, rackCount = 0): PlaceableBroker[] {
 }
 
 function place(all: readonly PlaceableBroker[], partitions: number, factor: number, seed = 1): NodeId[][] {
-  const placed = placeReplicas(all, partitions, factor, new SeededRandom(seed));
+  const placed = tryPlace(all, partitions, factor, seed);
   assert.ok(!(placed instanceof Failure), String(placed));
   return placed;
 }
@@ -47,7 +64,7 @@ test('replicas are on different brokers and, if possible, racks, and no leader i
   fc.assert(
     fc.property(cluster, fc.integer({ min: 1, max: 12 }), fc.integer(), (all, factor, seed) => {
       const racks = new Set(all.map(broker => broker.rack)).size;
-      const placed = placeReplicas(all, 20, factor, new SeededRandom(seed));
+      const placed = tryPlace(all, 20, factor, seed);
       if (placed instanceof Failure) {
         assert.equal(placed.code, Errors.INVALID_REPLICATION_FACTOR);
         assert.ok(factor > all.length);
@@ -141,9 +158,22 @@ test('too few brokers are an error', () => {
     [fenced, /none of the 3 registered brokers is active/],
   ] as const;
   for (const [all, text] of table) {
-    const failure = placeReplicas(all, 1, 3, new SeededRandom(1));
+    const failure = tryPlace(all, 1, 3, 1);
     assert.ok(failure instanceof Failure);
     assert.equal(failure.code, Errors.INVALID_REPLICATION_FACTOR);
     assert.match(failure.message, text);
+  }
+});
+
+test('added partitions go to the brokers that have the fewest of their topic', () => {
+  for (let seed = 0; seed < 10; seed++) {
+    const added = tryPlace(brokers(4), 2, 2, seed, [
+      [1, 2],
+      [2, 1],
+    ]) as NodeId[][];
+    assert.deepEqual(added.toSorted(), [
+      [3, 4],
+      [4, 3],
+    ]);
   }
 });

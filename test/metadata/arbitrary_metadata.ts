@@ -172,6 +172,7 @@ export const metadataRecords: fc.Arbitrary<MetadataRecord[]> = fc
           isForked: false,
           isEmptied: false,
           lostEnd: 0n,
+          moveReason: '',
           ...fields,
         }),
       ),

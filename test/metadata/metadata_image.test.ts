@@ -89,6 +89,7 @@ function topicRecords(): MetadataRecord[] {
       isForked: false,
       isEmptied: false,
       lostEnd: 0n,
+      moveReason: '',
       partitionId: 0,
       topicId: TOPIC,
       replicas: [1, 2, 3],

@@ -154,6 +154,7 @@ export class BareReplicas {
       isForked: false,
       isEmptied: false,
       lostEnd: 0n,
+      moveReason: '',
       partitionId: index,
       topicId: TOPIC_ID,
       replicas: [...replicas],

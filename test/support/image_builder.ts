@@ -83,6 +83,7 @@ export class ImageBuilder {
       isForked: false,
       isEmptied: false,
       lostEnd: 0n,
+      moveReason: '',
       partitionId: index,
       topicId,
       replicas: [...replicas],

@@ -1,4 +1,4 @@
-import type { DescribeDisks } from '../../controller/healing/disk_reports.ts';
+import { type DescribeDisks, diskReportOf } from '../../controller/healing/disk_reports.ts';
 import { DescribeLogDirs } from '../../messages/35_describe_log_dirs.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -13,29 +13,16 @@ export function describeDisksOver(peers: PeerSender, listenerName: () => string)
     if (endpoint === undefined) {
       return new Failure(Errors.BROKER_NOT_AVAILABLE, `Broker ${id} has no listener`);
     }
-    const topics = Array.from(logs, ([topic, partitions]) => ({ topic, partitions: [...partitions] }));
+    const topics =
+      logs === 'all'
+        ? null
+        : Array.from(logs, ([topic, partitions]) => ({ topic, partitions: [...partitions] }));
     const response = await peers.send(
       endpointOfNode(id, endpoint),
       DescribeLogDirs,
       { topics },
       { timeoutMs: TIMEOUT_MS },
     );
-    if (failed(response)) return response;
-    const online = response.results.filter(result => result.errorCode === Errors.NONE);
-    return {
-      directories: online.map(({ totalBytes, usableBytes }) => ({
-        totalBytes: Number(totalBytes),
-        usableBytes: Number(usableBytes),
-      })),
-      logBytes: new Map(
-        online.flatMap(directory =>
-          directory.topics.flatMap(({ name, partitions }) =>
-            partitions
-              .filter(({ isFutureKey }) => !isFutureKey)
-              .map(each => [`${name}-${each.partitionIndex}`, Number(each.partitionSize)] as const),
-          ),
-        ),
-      ),
-    };
+    return failed(response) ? response : diskReportOf(response.results);
   };
 }

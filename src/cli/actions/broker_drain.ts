@@ -1,10 +1,10 @@
-import { describeCluster, electLeaders, findBroker } from '../../client/admin/cluster.ts';
+import { readPlacement } from '../../admin/read_placement.ts';
+import { electLeaders, findBroker } from '../../client/admin/cluster.ts';
 import { alterReassignments } from '../../client/admin/reassignments.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import { allTopics } from '../cluster/find_topics.ts';
 import { warnOfRefusals } from '../cluster/min_in_sync.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
@@ -32,18 +32,17 @@ export const brokerDrain: Action<[id: string], Options> = async (context, [id], 
   if (failed(client)) return client;
   const broker = await findBroker(client, nodeId);
   if (failed(broker)) return broker;
-  const topics = await allTopics(client);
-  if (failed(topics)) return topics;
-  const cluster = await describeCluster(client);
-  if (failed(cluster)) return cluster;
-  const others = cluster.brokers
-    .filter(({ brokerId, isFenced }) => brokerId !== nodeId && !isFenced)
-    .map(({ brokerId, machine, rack }) => ({ id: brokerId, machine, rack }));
+  const placement = await readPlacement(client);
+  if (failed(placement)) return placement;
+  const { topics } = placement;
+  const others = placement.brokers.filter(({ hindrance, id }) => id !== nodeId && hindrance !== 'down');
   if (movesReplicas && others.length === 0) {
     const text = `No broker but ${nodeId} is running, so its replicas can not move: start another one first`;
     return new Failure(Errors.BROKER_NOT_AVAILABLE, text);
   }
-  const steps = (movesReplicas ? planRemoval : planLeaders)(nodeId, topics, others);
+  const steps = movesReplicas
+    ? await planRemoval(nodeId, placement, client.ports.clock)
+    : planLeaders(nodeId, topics, others.length > 0);
   await show(context, steps, { execute, movesReplicas });
   const isStuck = steps.some(({ obstacle }) => obstacle !== null);
   if (isStuck && movesReplicas) {

@@ -3,23 +3,25 @@ import { planReassignment } from '../../admin/plan_reassignment.ts';
 import { alterReassignments, listReassignments, type Move } from '../../client/admin/reassignments.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
-import type { PlannedMove } from '../../controller/healing/plan_moves.ts';
+import type { PlannedMove } from '../../controller/placement/layout.ts';
 import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
+import { MOVE_REASONS } from '../../model/move_reason.ts';
 import { findTopics, partitionsOf } from '../cluster/find_topics.ts';
 import { warnOfRefusals } from '../cluster/min_in_sync.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
 import { readPartitionList } from '../input/input_files.ts';
-import { parseCount, parseRate } from '../input/parse.ts';
+import { parseCount, parseIds, parseRate } from '../input/parse.ts';
+import { cancelMoves } from '../moves/cancel_moves.ts';
 import { limitText, underLimit } from '../moves/limited_moves.ts';
 import { waitForMoves } from '../moves/wait_for_moves.ts';
 import { table, text } from '../output/blocks.ts';
 import { formatRate } from '../output/units.ts';
 import type { Action } from '../run_action.ts';
-import { reportOutcomes, reportProposal } from './report_outcomes.ts';
+import { reportOutcomes } from './report_outcomes.ts';
 
 interface Options {
   readonly topic: readonly string[];
@@ -97,16 +99,15 @@ const WRONG_OPTIONS: ReadonlySet<number> = new Set([
 
 async function makePlan(client: ClusterClient, options: Options): Promise<PlannedMove[] | Failure> {
   const { brokers: ids, replicas } = options;
-  const brokers = ids?.split(',').map(id => parseCount(id.trim(), 'Each id in --brokers', 0));
-  const wrong = brokers?.find(failed);
-  if (wrong !== undefined) return wrong;
+  const brokers = ids === undefined ? undefined : parseIds(ids, '--brokers');
+  if (failed(brokers)) return brokers;
   const replicationFactor = replicas === undefined ? undefined : parseCount(replicas, '-r');
   if (failed(replicationFactor)) return replicationFactor;
   const partitions = await partitionsOf(client, options.topic);
   if (failed(partitions)) return partitions;
   const plan = await planReassignment(client, {
     partitions,
-    brokers: brokers as number[] | undefined,
+    brokers,
     replicationFactor,
   });
   return failed(plan) && WRONG_OPTIONS.has(plan.code) ? new Misuse(plan.message) : plan;
@@ -220,6 +221,11 @@ async function showMoves(
       { header: 'REPLICAS', value: row => row.replicas },
       { header: 'ADDING', value: row => row.adding },
       { header: 'REMOVING', value: row => row.removing },
+      {
+        header: 'REASON',
+        isOptional: true,
+        value: row => (row.reason && MOVE_REASONS[row.reason].text) ?? '',
+      },
     ],
     moves,
     { empty: 'No replicas are being moved.' },
@@ -261,20 +267,5 @@ async function cancel(
   if (failed(chosen)) return chosen;
   const wanted = chosen === undefined ? undefined : new Set(chosen.map(partitionKey));
   const ours: TopicPartition[] = moves.filter(move => wanted === undefined || wanted.has(partitionKey(move)));
-  if (!execute) {
-    const outcomes = ours.map(target => ({ name: partitionKey(target), failure: undefined }));
-    const nothingYet = 'Nothing was cancelled yet';
-    return await reportProposal(context, outcomes, {
-      noun: 'partition',
-      done: 'would stay where it is',
-      nothingYet,
-    });
-  }
-  if (ours.length === 0) return await reportOutcomes(context, [], { noun: 'partition', done: 'cancelled' });
-  const outcomes = await alterReassignments(
-    client,
-    ours.map(({ partition, topic: name }) => ({ topic: name, partition, replicas: null })),
-  );
-  if (failed(outcomes)) return outcomes;
-  return await reportOutcomes(context, outcomes, { noun: 'partition', done: 'cancelled' });
+  return await cancelMoves(context, client, ours, execute);
 }

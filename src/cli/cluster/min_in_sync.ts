@@ -1,7 +1,7 @@
 import { describeTopics } from '../../client/admin/configs.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
-import type { PlannedMove } from '../../controller/healing/plan_moves.ts';
+import type { PlannedMove } from '../../controller/placement/layout.ts';
 import { counted, listed } from '../../model/counted.ts';
 import type { CommandContext } from '../command_context.ts';
 

@@ -101,7 +101,21 @@ export function declareCluster(program: Command, session: Session): void {
         question: 'Make these changes?',
       }),
   );
+  declareRebalance(cluster, session);
   declareRecover(cluster, session);
+}
+
+function declareRebalance(cluster: Command, session: Session): void {
+  const command = withConsent(withConnection(cluster.command('rebalance')))
+    .description('spread replicas over racks, and even out replicas, leaders, bytes and traffic')
+    .option('--sample <duration>', 'how long to measure the traffic; 0s ignores it (default: 5s)')
+    .option('--include <ids>', 'drained brokers that get replicas again, such as 4,5')
+    .option('--cancel', "cancel the running moves of a rebalance, also the controller's");
+  runs(session, command, async () =>
+    asksFirst((await import('../actions/cluster_rebalance.ts')).clusterRebalance, {
+      question: 'Make these changes?',
+    }),
+  );
 }
 
 function declareRecover(cluster: Command, session: Session): void {

@@ -12,20 +12,25 @@ export function readText(file: string): string | Misuse {
   }
 }
 
-/** Reads a file in the form that Kafka's tools share: `{"partitions": […]}`. The caller checks the items. */
-export function readPartitionList(
-  file: string,
-): { readonly text: string; readonly list: unknown[] } | Misuse {
+export function readJsonFile(file: string): { readonly text: string; readonly value: unknown } | Misuse {
   const text = readText(file);
   if (failed(text)) return text;
-  let list: unknown;
   try {
-    list = (JSON.parse(text) as { partitions?: unknown } | null)?.partitions;
+    return { text, value: JSON.parse(text) };
   } catch (error) {
     const quotes = typographicQuotesIn(text);
     return new Misuse(
       `${file} is not valid JSON: ${quotes === undefined ? (error as Error).message : `it ${quotes}`}`,
     );
   }
-  return Array.isArray(list) ? { text, list } : new Misuse(`${file} lacks the list "partitions"`);
+}
+
+/** Reads a file in the form that Kafka's tools share: `{"partitions": […]}`. The caller checks the items. */
+export function readPartitionList(
+  file: string,
+): { readonly text: string; readonly list: unknown[] } | Misuse {
+  const read = readJsonFile(file);
+  if (failed(read)) return read;
+  const list = (read.value as { partitions?: unknown } | null)?.partitions;
+  return Array.isArray(list) ? { text: read.text, list } : new Misuse(`${file} lacks the list "partitions"`);
 }

@@ -89,3 +89,9 @@ export function parsePosition(text: string, nowMs: number): LogPosition | Misuse
     )
   );
 }
+
+/** Parses the ids of brokers, such as `1,2,3`. */
+export function parseIds(text: string, option: string): number[] | Misuse {
+  const ids = text.split(',').map(id => parseCount(id.trim(), `Each id in ${option}`, 0));
+  return ids.find(id => id instanceof Misuse) ?? (ids as number[]);
+}

@@ -84,6 +84,13 @@ const TOOLS: Readonly<Record<string, Tool>> = {
     values: '--election-type --topic --partition --path-to-json-file',
     load: async () => (await import('./partition_tools.ts')).leaderElection,
   },
+  // Its other modes are lines of `cluster reassign`.
+  'reassign-partitions': {
+    flags: '--generate',
+    values: '--topics-to-move-json-file --broker-list',
+    refused: '--disable-rack-aware',
+    load: async () => (await import('./reassign_tool.ts')).generateReassignment,
+  },
   cluster: {
     flags: 'cluster-id',
     values: '',

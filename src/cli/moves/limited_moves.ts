@@ -1,6 +1,6 @@
 import { hasLimitedMoves, liftLimit, limitMoves } from '../../admin/move_limit.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
-import type { PlannedMove } from '../../controller/healing/plan_moves.ts';
+import type { PlannedMove } from '../../controller/placement/layout.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { CommandContext } from '../command_context.ts';
 import { formatRate } from '../output/units.ts';

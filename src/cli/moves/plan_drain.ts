@@ -1,7 +1,11 @@
+import { asTarget } from '../../admin/plan_reassignment.ts';
+import type { Placement } from '../../admin/read_placement.ts';
 import type { TopicMetadata } from '../../client/cluster_metadata.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
-import { type PlannedMove, type PlanTargets, planMoves } from '../../controller/healing/plan_moves.ts';
+import type { BrokerFacts, PlannedMove } from '../../controller/placement/layout.ts';
+import { planPaced } from '../../controller/placement/planner.ts';
 import { counted } from '../../model/counted.ts';
+import type { Clock } from '../../model/ports.ts';
 
 /** A planned change of a partition with a replica on the broker. */
 export interface DrainStep extends PlannedMove {
@@ -14,14 +18,14 @@ export interface DrainStep extends PlannedMove {
 export function planLeaders(
   nodeId: number,
   topics: readonly TopicMetadata[],
-  brokers: PlanTargets['brokers'],
+  hasOtherBrokers: boolean,
 ): DrainStep[] {
   return heldBy(nodeId, topics).flatMap(({ isr, leader, partition, replicas, topic }) => {
     const isLedHere = leader === nodeId;
     if (!isLedHere && replicas[0] !== nodeId) return [];
     const others = replicas.filter(other => other !== nodeId);
     const next = others.find(other => isr.includes(other));
-    const obstacle = next === undefined ? whyNobodyLeads(others.length > 0, brokers.length > 0) : null;
+    const obstacle = next === undefined ? whyNobodyLeads(others.length > 0, hasOtherBrokers) : null;
     const ordered = next === undefined ? replicas : [next, ...others.filter(other => other !== next), nodeId];
     return [{ topic, partition, before: replicas, replicas: ordered, isLedHere, obstacle }];
   });
@@ -33,25 +37,31 @@ function whyNobodyLeads(hasReplicas: boolean, hasBrokers: boolean): string {
   return `this is the only replica: ${way}`;
 }
 
-/** Plans to move all replicas to other brokers. */
-export function planRemoval(
-  nodeId: number,
-  topics: readonly TopicMetadata[],
-  brokers: PlanTargets['brokers'],
-): DrainStep[] {
-  // Includes partitions on other brokers, because the replicas go to the brokers that have the fewest.
-  const all = topics.flatMap(({ name, partitions }) => partitions.map(each => ({ ...each, topic: name })));
-  const held = new Map(heldBy(nodeId, topics).map(each => [partitionKey(each), each]));
-  const rest = all.filter(each => !held.has(partitionKey(each)));
-  const moves = planMoves([...rest, ...held.values()], { brokers }).filter(move =>
-    held.has(partitionKey(move)),
+/** Plans to move all replicas to other brokers. Moves that are taking them away already are part of the plan. */
+export async function planRemoval(nodeId: number, placement: Placement, clock: Clock): Promise<DrainStep[]> {
+  const brokers = placement.brokers.map(
+    (broker): BrokerFacts => (broker.id === nodeId ? { ...broker, stance: 'leaving' } : asTarget(broker)),
   );
-  return moves.map(move => {
-    const { leader, replicas } = held.get(partitionKey(move))!;
-    const isLedHere = leader === nodeId;
-    if (move.replicas.length === replicas.length) return { ...move, isLedHere, obstacle: null };
-    const obstacle = `needs ${counted(replicas.length, 'other broker')}, and ${brokers.length} ${brokers.length === 1 ? 'is' : 'are'} running`;
-    return { ...move, replicas, isLedHere, obstacle };
+  const partitions = placement.partitions.map(each => ({
+    ...each,
+    isFixed: !each.replicas.includes(nodeId),
+  }));
+  const { maxDiskUsage, topics } = placement;
+  const { moves } = await planPaced({ brokers, partitions, upTo: 'missing', maxDiskUsage }, clock);
+  const planned = new Map<string, readonly number[]>();
+  for (const each of [...partitions, ...moves]) planned.set(partitionKey(each), each.replicas);
+  const short = new Map(
+    moves
+      .filter(move => move.replicas.length < move.before.length)
+      .map(move => [partitionKey(move), move.before]),
+  );
+  const { length } = brokers.filter(({ stance }) => stance !== 'leaving');
+  return heldBy(nodeId, topics).map(({ leader, partition, replicas: before, topic }) => {
+    const step = { topic, partition, before, isLedHere: leader === nodeId };
+    const kept = short.get(partitionKey(step));
+    if (kept === undefined) return { ...step, replicas: planned.get(partitionKey(step))!, obstacle: null };
+    const obstacle = `needs ${counted(kept.length, 'other broker')}, and ${length} ${length === 1 ? 'is' : 'are'} running`;
+    return { ...step, replicas: before, obstacle };
   });
 }
 

@@ -44,7 +44,7 @@ export async function waitForMoves(
 }
 
 /** A move also ends if somebody cancels it, or if its target is dead and self-healing gives it up. */
-async function findGivenUp(
+export async function findGivenUp(
   client: ClusterClient,
   moves: Parameters<typeof waitForMoves>[2],
 ): Promise<Failure | undefined> {

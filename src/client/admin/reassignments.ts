@@ -2,6 +2,7 @@ import { AlterPartitionReassignments } from '../../messages/45_alter_partition_r
 import { ListPartitionReassignments } from '../../messages/46_list_partition_reassignments.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
+import { asMoveReason, type MoveReason } from '../../model/move_reason.ts';
 import type { ClusterClient } from '../cluster_client.ts';
 import { groupByTopic, partitionKey, type TopicPartition } from '../topic_partition.ts';
 import { answeredFailure, type Outcome } from './answers.ts';
@@ -10,6 +11,8 @@ import { answeredFailure, type Outcome } from './answers.ts';
 interface Reassignment extends TopicPartition {
   /** Null cancels the current reassignment. */
   readonly replicas: readonly number[] | null;
+  /** It is shown with the move. A move for balance has a limited rate, and its first replica leads when it ends. */
+  readonly moveReason?: MoveReason;
 }
 
 /** A reassignment that is in progress. */
@@ -17,6 +20,7 @@ export interface Move extends TopicPartition {
   readonly replicas: readonly number[];
   readonly adding: readonly number[];
   readonly removing: readonly number[];
+  readonly reason?: MoveReason | undefined;
 }
 
 /** Starts or cancels reassignments. @returns an outcome for each partition */
@@ -31,8 +35,9 @@ export async function alterReassignments(
       timeoutMs: client.timeouts.requestTimeoutMs,
       topics: Array.from(groupByTopic(reassignments), ([name, partitions]) => ({
         name,
-        partitions: partitions.map(({ partition, replicas }) => ({
+        partitions: partitions.map(({ moveReason, partition, replicas }) => ({
           partitionIndex: partition,
+          moveReason,
           replicas: replicas === null ? null : [...replicas],
         })),
       })),
@@ -67,12 +72,13 @@ export async function listReassignments(client: ClusterClient): Promise<Move[] |
   );
   if (failed(response)) return response;
   return response.topics.flatMap(({ name, partitions }) =>
-    partitions.map(({ addingReplicas, partitionIndex, removingReplicas, replicas }) => ({
+    partitions.map(({ addingReplicas, moveReason, partitionIndex, removingReplicas, replicas }) => ({
       topic: name,
       partition: asPartitionIndex(partitionIndex),
       replicas,
       adding: addingReplicas,
       removing: removingReplicas,
+      ...(moveReason !== '' && { reason: asMoveReason(moveReason) }),
     })),
   );
 }

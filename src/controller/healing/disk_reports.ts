@@ -1,13 +1,17 @@
+import type { DescribeLogDirs } from '../../messages/35_describe_log_dirs.ts';
 import { type BrokerRegistration, isActive } from '../../metadata/image/broker_registration.ts';
+import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import type { NodeId, PartitionIndex } from '../../model/ids.ts';
+import { asPartitionIndex, type NodeId, type PartitionIndex } from '../../model/ids.ts';
 import { MAX_SIZED_PARTITIONS } from '../../model/limits.ts';
-import type { Clock, DirectorySpace } from '../../model/ports.ts';
+import type { Clock } from '../../model/ports.ts';
+import type { MessageOf } from '../../protocol/schema.ts';
+import type { DiskFacts } from '../placement/planned_disks.ts';
 
 /** A broker's report about its disks. */
 export interface DiskReport {
   /** One entry for each online log directory. */
-  readonly directories: readonly DirectorySpace[];
+  readonly directories: readonly DiskFacts[];
   /** The sizes of the requested logs by {@link nameOfLog}. */
   readonly logBytes: ReadonlyMap<string, number>;
 }
@@ -15,8 +19,11 @@ export interface DiskReport {
 /** The partitions of each topic. */
 export type LogNames = ReadonlyMap<string, ReadonlySet<PartitionIndex>>;
 
-/** Asks a broker for its disk usage and for the sizes of some logs. */
-export type DescribeDisks = (broker: BrokerRegistration, logs: LogNames) => Promise<DiskReport | Failure>;
+/** Asks a broker for its disk usage and for the sizes of some logs, or of all. */
+export type DescribeDisks = (
+  broker: BrokerRegistration,
+  logs: LogNames | 'all',
+) => Promise<DiskReport | Failure>;
 
 export const nameOfLog = (topic: string, index: PartitionIndex): string => `${topic}-${index}`;
 
@@ -115,14 +122,19 @@ export class DiskReports {
     this.#rounds++;
     this.#askedMs = this.#clock.monotonicMs();
     for (const id of this.#reports.keys()) if (!isActive(brokers.get(id))) this.#reports.delete(id);
-    const waiting = [...brokers.values()].filter(isActive);
-    while (waiting.length > 0) {
-      await Promise.all(
-        waiting.splice(-CONCURRENT_QUESTIONS).map(broker => this.#ask(broker, wanted.of(broker.id))),
-      );
-    }
+    await askActive(brokers, broker => this.#ask(broker, wanted.of(broker.id)));
     this.#isAsking = false;
     return true;
+  }
+
+  /** Asks all active brokers for reports with all their logs. These are large, and are not kept. */
+  async describeAll(brokers: ReadonlyMap<NodeId, BrokerRegistration>): Promise<Map<NodeId, DiskReport>> {
+    const reports = new Map<NodeId, DiskReport>();
+    await askActive(brokers, async broker => {
+      const report = await this.#describe(broker, 'all');
+      if (!failed(report)) reports.set(broker.id, report);
+    });
+    return reports;
   }
 
   async #ask(broker: BrokerRegistration, logs: LogNames): Promise<void> {
@@ -131,4 +143,31 @@ export class DiskReports {
     if (failed(report)) this.#reports.delete(broker.id);
     else this.#reports.set(broker.id, { ...report, round });
   }
+}
+
+async function askActive(
+  brokers: ReadonlyMap<NodeId, BrokerRegistration>,
+  ask: (broker: BrokerRegistration) => Promise<void>,
+): Promise<void> {
+  const waiting = [...brokers.values()].filter(isActive);
+  while (waiting.length > 0) await Promise.all(waiting.splice(-CONCURRENT_QUESTIONS).map(ask));
+}
+
+/** The report in a broker's answer to DescribeLogDirs. */
+export function diskReportOf(results: MessageOf<typeof DescribeLogDirs.response>['results']): DiskReport {
+  const logBytes = new Map<string, number>();
+  const online = results.filter(({ errorCode }) => errorCode === Errors.NONE);
+  const directories = online.map(({ topics, totalBytes, usableBytes }) => {
+    const logs = new Set<string>();
+    for (const { name, partitions } of topics) {
+      for (const { isFutureKey, partitionIndex, partitionSize } of partitions) {
+        if (isFutureKey) continue;
+        const log = nameOfLog(name, asPartitionIndex(partitionIndex));
+        logs.add(log);
+        logBytes.set(log, Number(partitionSize));
+      }
+    }
+    return { totalBytes: Number(totalBytes), usableBytes: Number(usableBytes), logs };
+  });
+  return { directories, logBytes };
 }

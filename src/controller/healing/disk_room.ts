@@ -1,9 +1,9 @@
 import { isActive } from '../../metadata/image/broker_registration.ts';
 import type { NodeId } from '../../model/ids.ts';
 import { machineOfId } from '../../model/machines.ts';
-import type { DirectorySpace } from '../../model/ports.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import type { PartitionPlace } from '../partitions/partition_changer.ts';
+import { roomOf } from '../placement/planned_disks.ts';
 import { nameOfLog, WantedSizes } from './disk_reports.ts';
 
 /**
@@ -64,9 +64,7 @@ export class DiskRoom {
     }
     const neededBytes = this.#sizeOf(place) + (this.#reservedBytes.get(this.#machineOf(broker)) ?? 0);
     if (Number.isNaN(neededBytes)) return 'unsized';
-    const hasRoom = ({ totalBytes, usableBytes }: DirectorySpace) =>
-      usableBytes - neededBytes >= totalBytes * (1 - this.#maxUsage);
-    return directories.every(hasRoom) ? 'fits' : 'full';
+    return directories.every(each => roomOf(each, this.#maxUsage) >= neededBytes) ? 'fits' : 'full';
   }
 
   /** Reserves room for a copy that starts now. */

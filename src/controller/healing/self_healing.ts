@@ -1,11 +1,11 @@
 import { COORDINATOR_KINDS, internalTopic } from '../../coordinator/coordinator_kinds.ts';
 import { DISASTER_RECOVERY_STATE } from '../../metadata/disaster_recovery_state.ts';
 import { isActive } from '../../metadata/image/broker_registration.ts';
-import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import { isTiered } from '../../metadata/tiered_topics.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex, type NodeId } from '../../model/ids.ts';
+import { isOptional, MOVE_REASONS, type MoveReason } from '../../model/move_reason.ts';
 import type { Clock } from '../../model/ports.ts';
 import { REMOTE_METADATA_TOPIC, SCHEMAS_TOPIC } from '../../model/topic_name.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
@@ -16,16 +16,13 @@ import { PartitionChanger, type PartitionPlace } from '../partitions/partition_c
 import { cancellationOf, reassignmentTo } from '../partitions/reassignments.ts';
 import { hasSchemaIds } from '../schema_ids.ts';
 import { finishDisasterRecovery, rebuiltTopics } from './after_disaster.ts';
+import { Balancer } from './balancer.ts';
+import { isAtRest, nameOf } from './cluster_facts.ts';
 import { WantedSizes } from './disk_reports.ts';
 import { DiskRoom } from './disk_room.ts';
-import {
-  lostTargets,
-  MovePlanner,
-  type ReplicaMove,
-  replicasAfter,
-  withoutAwaited,
-  withoutTargets,
-} from './replica_moves.ts';
+import { MissingReplicas, type ReplicaMove } from './missing_replicas.ts';
+import { noteRebuilds } from './share_changes.ts';
+import { lostTargets, withoutAwaited, withoutTargets } from './stuck_moves.ts';
 
 /** The result of one round. */
 interface HealingRound {
@@ -48,6 +45,8 @@ interface ReplicaAddition {
 interface Budget {
   readonly rebuilds: number;
   readonly others: number;
+  /** False while replicas are lost, or moves of another plan are running. */
+  readonly mayBalance: boolean;
   /** Whether the moves of a topic may have to wait for the catalog of the tier. */
   readonly mayWait: (topic: string) => boolean;
   /** The number of rebuilds that may be such moves. */
@@ -79,12 +78,9 @@ interface Plan {
 /** Internal topics. A new cluster creates them with only as many replicas as it has machines at that time. */
 const GROWING_TOPICS = [...COORDINATOR_KINDS.map(({ topic }) => topic), REMOTE_METADATA_TOPIC];
 
-/** A broker with fewer replicas than this fraction of the average gets some from other brokers. */
-const FILL_BELOW = 0.5;
-
 /**
- * Moves replicas automatically. Those of brokers that stay dead are rebuilt on other brokers, and a broker that is new
- * or has lost its data gets its share. Each move is a normal reassignment (KIP-455): tools can list and cancel it.
+ * Moves replicas automatically. Those of brokers that stay dead are rebuilt on other brokers, and `balancer.ts`
+ * improves the layout. Each move is a normal reassignment (KIP-455): tools can list and cancel it.
  * `self.healing.concurrent.moves` limits all reassignments together, so that clients keep enough bandwidth. Lost replicas
  * come first: moves for balance make way for them, and moves to a dead broker are given up. Partitions without a leader
  * stay where they are, since any replica may have the last copy. No copy starts that would fill a disk
@@ -104,13 +100,11 @@ export class SelfHealing {
   readonly #replaced = new Map<string, NodeId>();
   /** The partitions that this controller moves for balance only. */
   readonly #balancing = new Set<string>();
-  /** The brokers with replicas, as the last round saw them. */
-  #holders: ReadonlySet<NodeId> = new Set();
-  /** Active brokers whose replicas were all moved away, to remove them from the cluster: they get no others. */
-  readonly #emptied = new Set<NodeId>();
+  readonly balancer: Balancer;
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.balancer = new Balancer(clock, (context, id) => this.#isSettled(context, id));
   }
 
   round(context: ControllerContext): HealingRound {
@@ -119,6 +113,7 @@ export class SelfHealing {
     const records = finishDisasterRecovery(context);
     const actions: string[] = [];
     if (!settings.selfHealingEnable) {
+      this.balancer.pause();
       return { records, actions, obstacle: undefined, wanted: new WantedSizes() };
     }
     const changer = new PartitionChanger(context);
@@ -134,24 +129,41 @@ export class SelfHealing {
       if (failed(target) || (makesWay === true && plan.moves.length === 0)) continue;
       note(changer.change(place, target, 'online'), `${nameOf(place)}: ${why}`);
     }
-    for (const move of plan.moves) {
-      const { place, from, to } = move;
-      const target = reassignmentTo(place.partition, replicasAfter(place.partition, move));
-      const isDead = this.#isDead(context, from);
-      if (isDead) this.#replaced.set(nameOf(place), from);
-      else this.#balancing.add(nameOf(place));
-      const why = isDead ? 'which is dead' : 'which has more than others';
+    const start = (
+      place: PartitionPlace,
+      replicas: readonly NodeId[],
+      moveReason: MoveReason,
+      action: string,
+    ) =>
       note(
-        changer.change(place, target, 'online'),
-        `${nameOf(place)}: replica of broker ${from}, ${why}, moves to broker ${to}`,
+        changer.change(place, { ...reassignmentTo(place.partition, replicas), moveReason }, 'online'),
+        `${nameOf(place)}: ${action}`,
       );
+    for (const { from, place, replicas, to } of plan.moves) {
+      this.#replaced.set(nameOf(place), from);
+      start(place, replicas, 'replace', `replica of broker ${from}, which is dead, moves to broker ${to}`);
     }
-    for (const { place, to } of plan.additions) {
-      const target = reassignmentTo(place.partition, withReplica(place, to));
-      note(
-        changer.change(place, target, 'online'),
-        `${nameOf(place)}: broker ${to} gets an additional replica`,
-      );
+    records.push(
+      ...noteRebuilds(
+        context.image,
+        plan.moves.map(({ from }) => from),
+      ),
+    );
+    for (const { place, to } of plan.additions)
+      start(place, withReplica(place, to), 'replicas', `broker ${to} gets an additional replica`);
+    if (!budget.mayBalance || ended.length + plan.additions.length > 0) this.balancer.pause();
+    else {
+      const next = this.balancer.round(context, {
+        room,
+        budget: budget.others,
+        isMoving: this.#balancing.size > 0,
+      });
+      records.push(...next.records);
+      for (const { place, reason, replicas } of next.moves) {
+        this.#balancing.add(nameOf(place));
+        const change = `replicas ${place.partition.replicas.join(', ')} become ${replicas.join(', ')}`;
+        start(place, replicas, reason, `${change} (${MOVE_REASONS[reason].text})`);
+      }
     }
     return { records, actions, obstacle: obstacleOf(plan, settings), wanted: room.wanted };
   }
@@ -213,7 +225,10 @@ export class SelfHealing {
     const isRebuilding = copying.some(({ partition }) => partition.removingReplicas.some(isDead));
     const rebuilds = Math.max(limit - copying.length, isRebuilding ? 0 : 1);
     const others = isDegraded ? 0 : limit - running.length;
-    return { ended, budget: { mayWait, others, rebuilds, waitingRebuilds } };
+    const isOfOtherPlan = (place: PartitionPlace) =>
+      isOptional(place.partition.moveReason) && !this.#balancing.has(nameOf(place));
+    const mayBalance = !isDegraded && !running.some(isOfOtherPlan);
+    return { ended, budget: { mayBalance, mayWait, others, rebuilds, waitingRebuilds } };
   }
 
   #observe({ image }: ControllerContext): void {
@@ -225,12 +240,9 @@ export class SelfHealing {
     const seen = new Set([...image.cluster.brokers.keys(), ...holders]);
     for (const id of seen) {
       const active = isActive(image.cluster.brokers.get(id));
-      if (!active || holders.has(id)) this.#emptied.delete(id);
-      else if (this.#holders.has(id)) this.#emptied.add(id);
       if (this.#sinceMs.get(id)?.isActive !== active)
         this.#sinceMs.set(id, { isActive: active, sinceMs: nowMs });
     }
-    this.#holders = holders;
     for (const id of this.#sinceMs.keys()) if (!seen.has(id)) this.#sinceMs.delete(id);
     for (const moves of [this.#replaced, this.#balancing])
       for (const name of moves.keys()) if (!isMoving(image.topics, name)) moves.delete(name);
@@ -278,7 +290,7 @@ export class SelfHealing {
       if (from !== undefined) degraded.push({ place: { topic, index, partition }, from });
     });
     degraded.sort((left, right) => left.place.partition.isr.length - right.place.partition.isr.length);
-    const planner = new MovePlanner(context.image, room);
+    const planner = new MissingReplicas(context, room);
     const moves: ReplicaMove[] = [];
     const waiting = { unsized: 0, full: 0, silent: 0 };
     let waitingLeft = waitingRebuilds;
@@ -299,41 +311,16 @@ export class SelfHealing {
     }
     if (degraded.length > 0) return { moves, additions: [], ...waiting };
     const additions = planAdditions(context, planner, budget);
-    if (additions.length === 0 && context.settings.selfHealingFillEnable) {
-      this.#fill(context, { planner, moves, budget });
-    }
     return { moves, additions, ...waiting };
-  }
-
-  #fill(
-    context: ControllerContext,
-    {
-      planner,
-      moves,
-      budget,
-    }: { readonly planner: MovePlanner; readonly moves: ReplicaMove[]; readonly budget: number },
-  ): void {
-    const target = planner.meanCount;
-    for (const id of context.image.cluster.brokers.keys()) {
-      if (moves.length >= budget) return;
-      let obstacles = 0;
-      const count = this.#emptied.has(id) ? undefined : planner.countOf(id);
-      if (count === undefined || count >= target * FILL_BELOW || !this.#isSettled(context, id)) continue;
-      context.image.topics.forEachPartition((partition, index, topic) => {
-        if (moves.length >= budget || obstacles >= budget || planner.countOf(id)! + 1 > target) return;
-        if (partition.isReassigning || !isFullyInSync(partition)) return;
-        const place = { topic, index, partition };
-        if (moves.some(move => nameOf(move.place) === nameOf(place))) return;
-        const move = planner.fill(place, id);
-        if (move === 'no room') obstacles++;
-        else if (move !== undefined) moves.push(move);
-      });
-    }
   }
 }
 
 /** Adds replicas to internal and rebuilt topics that have fewer than they should, if there are enough brokers now. */
-function planAdditions(context: ControllerContext, planner: MovePlanner, budget: number): ReplicaAddition[] {
+function planAdditions(
+  context: ControllerContext,
+  planner: MissingReplicas,
+  budget: number,
+): ReplicaAddition[] {
   const additions: ReplicaAddition[] = [];
   const { image, settings } = context;
   // The topic of another registry stays as its owner has made it.
@@ -344,8 +331,7 @@ function planAdditions(context: ControllerContext, planner: MovePlanner, budget:
     const topic = image.topics.byName(name);
     for (const [index, partition] of topic?.partitions.entries() ?? []) {
       if (additions.length >= budget) return additions;
-      if (partition.isReassigning || !isFullyInSync(partition) || partition.replicas.length >= wanted)
-        continue;
+      if (!isAtRest(partition) || partition.replicas.length >= wanted) continue;
       const place = { topic: topic!, index: asPartitionIndex(index), partition };
       const to = planner.add(place);
       if (typeof to === 'number') additions.push({ place, to });
@@ -370,12 +356,6 @@ function obstacleOf({ full, silent }: Plan, { selfHealingMaxDiskUsage }: BrokerS
   if (full === 0) return `${what}: the other brokers do not report their disk usage`;
   const most = `${Math.round(selfHealingMaxDiskUsage * 100)} %`;
   return `${what}: a copy would fill the disks of the other brokers to more than ${most} (self.healing.max.disk.usage)`;
-}
-
-const nameOf = ({ topic, index }: PartitionPlace): string => `${topic.name}-${index}`;
-
-function isFullyInSync({ isr, replicas, hasLeader }: PartitionRegistration): boolean {
-  return hasLeader && isr.length === replicas.length;
 }
 
 function isMoving(topics: ControllerContext['image']['topics'], name: string): boolean {

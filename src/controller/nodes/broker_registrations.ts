@@ -30,6 +30,7 @@ import { isReservedUuid } from '../../model/uuid.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { type Decision, separately } from '../decision.ts';
+import { noteNewProcess } from '../healing/share_changes.ts';
 import { isInSyncOrEligible, PartitionChanger } from '../partitions/partition_changer.ts';
 import { checkListeners } from './node_listeners.ts';
 import { checkRelease, repeatReleases, shownRelease } from './node_releases.ts';
@@ -88,6 +89,7 @@ export function registerBroker(
   const { changes, outdated } = isAmendment ? NO_REPLACEMENT : replaceProcess(context, request, version);
   const records = [
     ...changes,
+    ...(isAmendment ? [] : noteNewProcess(image, id)),
     brokerToRecord(registration, metadataVersion),
     ...repeatReleases(image.cluster, existing),
   ];

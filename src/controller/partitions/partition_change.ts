@@ -16,6 +16,7 @@ import {
   needsLeaderEpochForIsrShrink,
 } from '../../metadata/metadata_version.ts';
 import { asNodeId, NO_NODE, type NodeId, type PartitionIndex, type Uuid } from '../../model/ids.ts';
+import { isForBalance, type MoveReason } from '../../model/move_reason.ts';
 
 /*
  * Computes every change of a partition's replicas, in-sync replicas and leader (KIP-455, KIP-704, KIP-966). A pure
@@ -29,6 +30,7 @@ import { asNodeId, NO_NODE, type NodeId, type PartitionIndex, type Uuid } from '
  *    is empty, one of the ELR; the last known leader; in an unclean election, any available replica. The last two may
  *    lack records, so they recover first. A leader from outside the ISR becomes the only in-sync replica. If one is
  *    enough for min.insync.replicas, the ELR is cleared. Within the ISR or ELR, only the least impaired replicas count.
+ *    When a move for balance ends, the first replica is tried before the current leader.
  * 4. Begin a new leader epoch if the leader changes or a replica leaves the assignment.
  *
  * The last known leader is elected only if it is the only replica, or can't report its log. Otherwise the logs are compared
@@ -53,6 +55,7 @@ export interface PartitionTarget {
   readonly replicas?: readonly NodeId[];
   readonly removingReplicas?: readonly NodeId[];
   readonly addingReplicas?: readonly NodeId[];
+  readonly moveReason?: MoveReason | undefined;
   readonly leaderRecoveryState?: LeaderRecoveryState;
   /** A replica to elect for its log, even if it was not in sync. */
   readonly leader?: NodeId;
@@ -107,7 +110,12 @@ export function partitionChange(input: PartitionChangeInput): MetadataRecord | u
   const { replicas, removing, adding, isr } = targets(input);
   let targetIsr = isr;
   let elr = eligibleReplicas(input, { isr: targetIsr, replicas });
-  const elected = elect(input, { isr: targetIsr, elr, replicas });
+  const endsBalancing = adding.length === 0 && isForBalance(input.target.moveReason ?? partition.moveReason);
+  const elected = elect(
+    input,
+    { isr: targetIsr, elr, replicas },
+    input.election === 'preferred' || endsBalancing,
+  );
   if (elected.leader !== partition.leader) {
     change.leader = elected.leader;
     if (elected.isUnclean || elr.includes(elected.leader)) targetIsr = [elected.leader];
@@ -161,6 +169,7 @@ export function unchanged({ topicId, index }: Pick<PartitionChangeInput, 'topicI
     isForked: false,
     isEmptied: false,
     lostEnd: 0n,
+    moveReason: '',
   };
 }
 
@@ -228,7 +237,11 @@ interface Electorate {
   readonly replicas: readonly NodeId[];
 }
 
-function elect(input: PartitionChangeInput, { isr, elr, replicas }: Electorate): Elected {
+function elect(
+  input: PartitionChangeInput,
+  { isr, elr, replicas }: Electorate,
+  triesFirst: boolean,
+): Elected {
   const { partition, election, canLead, severity, target } = input;
   const eligible = isr.length > 0 ? isr : elr;
   const lowest = severity && Math.min(...eligible.filter(canLead).map(severity));
@@ -239,7 +252,7 @@ function elect(input: PartitionChangeInput, { isr, elr, replicas }: Electorate):
     return { leader: target.leader, isUnclean: true };
   }
   const preferred = replicas[0] ?? NO_NODE;
-  if (election === 'preferred' && mayLead(preferred)) return clean(preferred);
+  if (triesFirst && mayLead(preferred)) return clean(preferred);
   if (mayLead(partition.leader)) return clean(partition.leader);
   const next = replicas.find(mayLead);
   if (next !== undefined) return clean(next);
@@ -312,6 +325,7 @@ function setAssignment(input: PartitionChangeInput, change: Change, assignment: 
   if (!sameList(replicas, partition.replicas)) change.replicas = [...replicas];
   if (!sameList(removing, partition.removingReplicas)) change.removingReplicas = [...removing];
   if (!sameList(adding, partition.addingReplicas)) change.addingReplicas = [...adding];
+  if (change.addingReplicas !== null && adding.length > 0) change.moveReason = target.moveReason ?? '';
 }
 
 function setRecoveryState(

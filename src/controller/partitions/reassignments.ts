@@ -12,9 +12,11 @@ import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex, type NodeId } from '../../model/ids.ts';
 import { MAX_REQUEST_RESOURCES } from '../../model/limits.ts';
+import { asMoveReason } from '../../model/move_reason.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
+import { noteOperatorMoves, type OperatorMove } from '../healing/share_changes.ts';
 import type { StepRules } from '../request_steps.ts';
 import { checkReplicas } from '../topics/manual_assignment.ts';
 import { asNodes, type PartitionTarget } from './partition_change.ts';
@@ -34,6 +36,8 @@ export const REASSIGNMENTS: StepRules<AlterPartitionReassignmentsRequest, 'topic
   maxSize: MAX_REQUEST_RESOURCES,
 };
 
+type Entry = AlterPartitionReassignmentsRequest['topics'][number]['partitions'][number];
+
 export function alterReassignments(
   context: ControllerContext,
   request: AlterPartitionReassignmentsRequest,
@@ -42,7 +46,11 @@ export function alterReassignments(
   const changer = new PartitionChanger(context);
   const records: MetadataRecord[] = [];
   const seen = new Set<string>();
-  const alterOne = (name: string, index: number, replicas: readonly number[] | null): Failure | undefined => {
+  const moved: OperatorMove[] = [];
+  const alterOne = (
+    name: string,
+    { moveReason, partitionIndex: index, replicas }: Entry,
+  ): Failure | undefined => {
     const place = placeOf(context, name, index);
     if (failed(place)) return place;
     if (seen.has(`${name}-${index}`)) {
@@ -54,23 +62,30 @@ export function alterReassignments(
         ? cancellationOf(changer, place)
         : checkedReassignment(context, place, asNodes(replicas), allowReplicationFactorChange);
     if (failed(target)) return target;
-    const record = changer.change(place, target, replicas === null ? undefined : 'online');
-    if (record !== undefined) records.push(record);
+    const planned = { ...target, moveReason: asMoveReason(moveReason) };
+    const record = changer.change(place, planned, replicas === null ? undefined : 'online');
+    if (record === undefined) return undefined;
+    records.push(record);
+    const after = target.replicas!.filter(id => !target.removingReplicas!.includes(id));
+    moved.push({ partition: place.partition, after, isCancelled: replicas === null });
     return undefined;
   };
   const responses = request.topics.map(({ name, partitions }) => ({
     name,
-    partitions: partitions.map(({ partitionIndex, replicas }) => {
-      const failure = alterOne(name, partitionIndex, replicas);
+    partitions: partitions.map(entry => {
+      const failure = alterOne(name, entry);
       return {
-        partitionIndex,
+        partitionIndex: entry.partitionIndex,
         errorCode: failure?.code ?? Errors.NONE,
         errorMessage: failure?.message ?? null,
       };
     }),
   }));
   const done = { throttleTimeMs: 0, errorCode: Errors.NONE, errorMessage: null };
-  return atomically({ ...done, allowReplicationFactorChange, responses }, records);
+  return atomically({ ...done, allowReplicationFactorChange, responses }, [
+    ...records,
+    ...noteOperatorMoves(context.image, moved),
+  ]);
 }
 
 /** Lists running reassignments: all of them, or those of the named partitions. */
@@ -90,8 +105,8 @@ export function listReassignments(
       partitions: partitionIndexes.flatMap(partitionIndex => {
         const partition = image.topics.byName(name)?.partitions[partitionIndex];
         if (!partition?.isReassigning) return [];
-        const { replicas, addingReplicas, removingReplicas } = partition;
-        return [{ partitionIndex, replicas, addingReplicas, removingReplicas }];
+        const { replicas, addingReplicas, removingReplicas, moveReason } = partition;
+        return [{ partitionIndex, replicas, addingReplicas, removingReplicas, moveReason }];
       }),
     }))
     .filter(topic => topic.partitions.length > 0);
@@ -116,7 +131,7 @@ function checkedReassignment(
   const what = `Cannot reassign ${topic.name}-${index}`;
   const refused = checkReplicas(what, replicas, image.cluster.brokers);
   if (refused !== undefined) return refused;
-  const replicationFactor = factorOf(partition);
+  const replicationFactor = partition.targetReplicas.length;
   if (!allowReplicationFactorChange && replicas.length !== replicationFactor) {
     return new Failure(
       Errors.INVALID_REPLICATION_FACTOR,
@@ -139,11 +154,6 @@ export function reassignmentTo(
   const removingReplicas = partition.replicas.filter(replica => !replicas.includes(replica)).sort(ascending);
   const all = [...replicas, ...removingReplicas];
   return { replicas: all, removingReplicas, addingReplicas: all.filter(isAdded).sort(ascending) };
-}
-
-/** The number of replicas once the reassignment under way is complete. */
-function factorOf({ replicas, removingReplicas }: PartitionRegistration): number {
-  return replicas.length - removingReplicas.length;
 }
 
 /** The change that cancels the partition's reassignment. */

@@ -47,3 +47,9 @@ export function canSpreadBetter(replicas: readonly Site[], targets: readonly Sit
       targets.some(to => !replicas.includes(to) && crowdingChange(replicas, from, to) < 0),
   );
 }
+
+/** Whether the replicas are on as many machines after a move. Without `from`, whether they are on one more. */
+export function keepsMachines(replicas: readonly Site[], from: Site | undefined, to: Site): boolean {
+  const isShared = (site: Site) => crowdingAt(site, replicas, from) >= SHARED_MACHINE;
+  return !isShared(to) || (from !== undefined && isShared(from));
+}

@@ -10,8 +10,9 @@ import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import { asLeaderEpoch, asPartitionIndex, type NodeId, type Uuid } from '../../model/ids.ts';
 import type { ControllerContext } from '../controller_context.ts';
+import type { BrokerFacts } from '../placement/layout.ts';
+import { placeReplicas } from '../placement/new_replicas.ts';
 import { activeReplicas } from './manual_assignment.ts';
-import { placeReplicas } from './replica_placement.ts';
 
 /** The brokers that can get new replicas. A broker that is down or shuts down can too: it is expected back. */
 export function placeableBrokers({ image }: Pick<ControllerContext, 'image'>): BrokerRegistration[] {
@@ -31,6 +32,7 @@ export function placePartitions(
   context: ControllerContext,
   partitionCount: number,
   replicationFactor: number,
+  existing: readonly PartitionRegistration[] = [],
 ): NodeId[][] | Failure {
   const { random, disks, settings } = context;
   const brokers = placeableBrokers(context);
@@ -40,14 +42,24 @@ export function placePartitions(
     if (usage >= settings.selfHealingMaxDiskUsage) return 2;
     return usage > similar ? 1 : 0;
   };
-  const placeable = brokers.map(({ id, rack, machine, fenced, inControlledShutdown }) => ({
-    id,
-    rack,
-    machine,
-    fenced: fenced || inControlledShutdown,
-    fullness: fullnessOf(usages.get(id)!),
-  }));
-  return placeReplicas(placeable, partitionCount, replicationFactor, random);
+  const placeable = brokers.map(
+    ({ id, rack, machine, fenced, inControlledShutdown }): BrokerFacts => ({
+      id,
+      rack,
+      machine,
+      stance: fenced || inControlledShutdown ? 'reluctant' : 'open',
+      fullness: fullnessOf(usages.get(id)!),
+    }),
+  );
+  return placeReplicas(
+    {
+      brokers: placeable,
+      count: partitionCount,
+      replicationFactor,
+      existing: existing.map(each => each.targetReplicas),
+    },
+    random,
+  );
 }
 
 /**

@@ -101,7 +101,7 @@ export function addPartitions(
   const replicationFactor = topic.partitions[0]!.replicas.length;
   const replicas =
     request.assignments === null
-      ? placePartitions(context, added, replicationFactor)
+      ? placePartitions(context, added, replicationFactor, topic.partitions)
       : assigned(context, topic, added, request.assignments);
   if (failed(replicas)) return replicas;
   const refused = charge(added);

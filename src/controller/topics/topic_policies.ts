@@ -11,6 +11,7 @@ export const UNCLEAN_ELECTION_CONFIG = 'unclean.leader.election.enable';
 export interface TopicPolicies {
   /** `min.insync.replicas`, at most the number of replicas. */
   readonly minIsr: number;
+  readonly configuredMinIsr: number;
   readonly uncleanElection: boolean;
 }
 
@@ -25,7 +26,11 @@ export function topicPolicies(context: MetadataView, topic: TopicImage): TopicPo
   const minIsr = TOPIC_SETTINGS[MIN_ISR_CONFIG].parse(minIsrText ?? '') ?? settings.minInsyncReplicas;
   const uncleanElection =
     TOPIC_SETTINGS[UNCLEAN_ELECTION_CONFIG].parse(uncleanText ?? '') ?? settings.uncleanLeaderElectionEnable;
-  return { minIsr: Math.min(minIsr, topic.partitions[0]?.replicas.length ?? minIsr), uncleanElection };
+  return {
+    minIsr: Math.min(minIsr, topic.partitions[0]?.replicas.length ?? minIsr),
+    configuredMinIsr: minIsr,
+    uncleanElection,
+  };
 }
 
 function setAtRunTime({ image, nodeId }: MetadataView, topicName: string, name: string): string | undefined {

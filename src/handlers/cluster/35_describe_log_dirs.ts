@@ -2,6 +2,7 @@ import type { LogDirectoryDescription } from '../../log/directories/log_director
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { DescribeLogDirs, DescribeLogDirsRequest } from '../../messages/35_describe_log_dirs.ts';
 import { Errors } from '../../model/error_codes.ts';
+import { failed } from '../../model/failure.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import type { Services } from '../broker_services.ts';
 import type { RequestContext } from '../request_context.ts';
@@ -16,13 +17,17 @@ type IsWanted = (log: PartitionLog) => boolean;
 export function handleDescribeLogDirs(
   { topics }: DescribeLogDirsRequest,
   _context: RequestContext,
-  { directories }: Services<'directories'>,
+  { directories, replicas }: Services<'directories' | 'replicas'>,
 ): Response {
   const isWanted = wanted(topics);
+  const servedBytesOf = (log: PartitionLog) => {
+    const partition = replicas.partition(log.topic, log.partition);
+    return failed(partition) ? 0 : partition.servedBytes;
+  };
   return {
     throttleTimeMs: 0,
     errorCode: Errors.NONE,
-    results: directories.describe().map(directory => describe(directory, isWanted)),
+    results: directories.describe().map(directory => describe(directory, isWanted, servedBytesOf)),
   };
 }
 
@@ -39,6 +44,7 @@ function wanted(topics: DescribeLogDirsRequest['topics']): IsWanted {
 function describe(
   { path, failure, isCordoned, space, trashBytes, logs, futureLogs }: LogDirectoryDescription,
   isWanted: IsWanted,
+  servedBytesOf: (log: PartitionLog) => number,
 ): Result {
   if (failure !== undefined || space === undefined) {
     return { errorCode: failure?.code ?? Errors.KAFKA_STORAGE_ERROR, logDir: path, topics: [], isCordoned };
@@ -59,6 +65,7 @@ function describe(
       partitionIndex: log.partition,
       partitionSize: BigInt(log.sizeBytes),
       remoteSize: BigInt(log.tiering.remote?.status.sizeBytes ?? 0),
+      servedBytes: BigInt(servedBytesOf(log)),
       offsetLag,
       isFutureKey,
     });

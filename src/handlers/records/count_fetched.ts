@@ -27,6 +27,7 @@ export function countFetched(
     if (failure !== undefined && !isOnlyMisdirected(failure)) {
       statistics.add(topic, 'failedFetchRequests', 1);
     }
+    if (!isFollower) partition.servedBytes += sizeBytes;
     if (sizeBytes > 0) statistics.add(topic, isFollower ? 'replicationBytesOut' : 'bytesOut', sizeBytes);
   });
 }

@@ -31,6 +31,7 @@ export function countProduced(
   const { topic } = partition!;
   statistics.add(topic, 'totalProduceRequests', 1);
   statistics.add(topic, 'bytesIn', sizeBytes);
+  partition!.servedBytes += sizeBytes;
   statistics.add(topic, 'messagesIn', Number(endOffset! - baseOffset));
 }
 

@@ -21,7 +21,10 @@ export function countShareFetched(
     const { topic } = share.partition;
     statistics.add(topic, 'totalShareFetchRequests', 1);
     if (isFailed) statistics.add(topic, 'failedShareFetchRequests', 1);
-    for (const { length } of records) statistics.add(topic, 'bytesOut', length);
+    for (const { length } of records) {
+      statistics.add(topic, 'bytesOut', length);
+      share.partition.servedBytes += length;
+    }
   });
 }
 

@@ -1,4 +1,14 @@
-import { array, bool, int8, int32, int64, type MessageOf, message, uuid } from '../../protocol/schema.ts';
+import {
+  array,
+  bool,
+  int8,
+  int32,
+  int64,
+  type MessageOf,
+  message,
+  string,
+  uuid,
+} from '../../protocol/schema.ts';
 import { OwnTag } from '../own_tags.ts';
 
 /* A new partition. */
@@ -27,6 +37,8 @@ export const PartitionRecord = message(
     isEmptied: bool('0+', { default: false, tag: OwnTag.isEmptied }),
     /** Odradek's own field: see `PartitionRegistration.lostEnd`. */
     lostEnd: int64('0+', { tag: OwnTag.lostEnd }),
+    /** Odradek's own field: see `PartitionRegistration.moveReason`. */
+    moveReason: string('0+', { tag: OwnTag.moveReason }),
   },
 );
 export type PartitionRecord = MessageOf<typeof PartitionRecord>;

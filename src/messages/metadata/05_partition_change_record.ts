@@ -1,4 +1,14 @@
-import { array, bool, int8, int32, int64, type MessageOf, message, uuid } from '../../protocol/schema.ts';
+import {
+  array,
+  bool,
+  int8,
+  int32,
+  int64,
+  type MessageOf,
+  message,
+  string,
+  uuid,
+} from '../../protocol/schema.ts';
 import { OwnTag } from '../own_tags.ts';
 
 /* The changed fields of a partition. */
@@ -25,6 +35,8 @@ export const PartitionChangeRecord = message(
     isEmptied: bool('0+', { default: false, tag: OwnTag.isEmptied }),
     /** Odradek's own field: see `PartitionRegistration.lostEnd`. It counts if `cleanSinceEpoch` changes. */
     lostEnd: int64('0+', { tag: OwnTag.lostEnd }),
+    /** Odradek's own field: see `PartitionRegistration.moveReason`. It counts if `addingReplicas` changes. */
+    moveReason: string('0+', { tag: OwnTag.moveReason }),
   },
 );
 export type PartitionChangeRecord = MessageOf<typeof PartitionChangeRecord>;

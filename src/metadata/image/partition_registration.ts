@@ -8,6 +8,7 @@ import {
   type PartitionIndex,
   type Uuid,
 } from '../../model/ids.ts';
+import { asMoveReason, type MoveReason } from '../../model/move_reason.ts';
 import { MIGRATING_DIRECTORY } from '../../model/uuid.ts';
 import { type MetadataRecord, type MetadataRecordValue, metadataRecord } from '../metadata_record.ts';
 import { hasDirectories, hasEligibleLeaderReplicas, type MetadataVersion } from '../metadata_version.ts';
@@ -53,6 +54,8 @@ export interface PartitionFields {
   readonly isEmptied?: boolean;
   /** If {@link cleanSinceEpoch} began because all replicas had lost their ends: the end of the lost offsets, which a leader skips. Else 0. */
   readonly lostEnd?: bigint;
+  /** Why {@link addingReplicas} are added, if the controller or `odradek cluster rebalance` has planned that. */
+  readonly moveReason?: MoveReason | undefined;
 }
 
 /** A partition in the metadata. Immutable: each change creates a new one. */
@@ -72,6 +75,7 @@ export class PartitionRegistration implements PartitionFields {
   readonly isForked: boolean;
   readonly isEmptied: boolean;
   readonly lostEnd: bigint;
+  readonly moveReason: MoveReason | undefined;
 
   constructor(fields: PartitionFields) {
     assert(
@@ -93,6 +97,7 @@ export class PartitionRegistration implements PartitionFields {
     this.isForked = fields.isForked ?? false;
     this.isEmptied = fields.isEmptied ?? false;
     this.lostEnd = fields.lostEnd ?? 0n;
+    this.moveReason = fields.moveReason;
   }
 
   static fromRecord(record: MetadataRecordValue<'PartitionRecord'>): PartitionRegistration {
@@ -112,6 +117,7 @@ export class PartitionRegistration implements PartitionFields {
       isForked: record.isForked,
       isEmptied: record.isEmptied,
       lostEnd: record.lostEnd,
+      moveReason: asMoveReason(record.moveReason),
     });
   }
 
@@ -143,6 +149,7 @@ export class PartitionRegistration implements PartitionFields {
       isForked: history.isForked,
       isEmptied: history.isEmptied,
       lostEnd: history.lostEnd,
+      moveReason: change.addingReplicas === null ? this.moveReason : asMoveReason(change.moveReason),
     });
   }
 
@@ -164,6 +171,7 @@ export class PartitionRegistration implements PartitionFields {
       isForked: this.isForked,
       isEmptied: this.isEmptied,
       lostEnd: this.lostEnd,
+      moveReason: this.moveReason ?? '',
       directories: withDirectories ? [...this.directories] : [],
       eligibleLeaderReplicas: withElr && this.elr.length > 0 ? [...this.elr] : null,
       lastKnownElr: withElr && this.lastKnownElr.length > 0 ? [...this.lastKnownElr] : null,
@@ -194,6 +202,12 @@ export class PartitionRegistration implements PartitionFields {
 
   get isReassigning(): boolean {
     return this.removingReplicas.length > 0 || this.addingReplicas.length > 0;
+  }
+
+  /** The replicas once the running reassignment is complete. */
+  get targetReplicas(): readonly NodeId[] {
+    const { removingReplicas: removing, replicas } = this;
+    return removing.length === 0 ? replicas : replicas.filter(id => !removing.includes(id));
   }
 
   /** Records from before KIP-858 have no directories, even if they change the replicas. */

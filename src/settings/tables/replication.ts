@@ -220,7 +220,7 @@ export const REPLICATION_SETTINGS = table({
     importance: 'medium',
     update: 'cluster-wide',
     ours: true,
-    doc: 'Whether the controller rebuilds the replicas of dead brokers on other brokers, and moves replicas to brokers that have few. Such moves are listed, and can be cancelled, like any reassignment.',
+    doc: 'Whether the controller rebuilds the replicas of dead brokers on other brokers, and makes the moves of `self.healing.fill.enable`. Such moves are listed, and can be cancelled, like any reassignment.',
   }),
   'self.healing.dead.ms': long(600_000, {
     atLeast: 1000,
@@ -233,7 +233,21 @@ export const REPLICATION_SETTINGS = table({
     importance: 'low',
     update: 'cluster-wide',
     ours: true,
-    doc: "Whether a broker that has less than half of the average number of replicas gets some of the others' replicas.",
+    doc: 'Whether self-healing also spreads replicas over racks and machines, relieves nearly full disks, and gives a new or returned broker its share of the replicas and leaders.',
+  }),
+  'self.healing.balance.bytes.per.second': long(16 * 1024 * 1024, {
+    atLeast: 1024,
+    importance: 'medium',
+    update: 'cluster-wide',
+    ours: true,
+    doc: 'Maximum rate at which a broker copies old records in moves that only balance the cluster, including those of `odradek cluster rebalance`. Records that arrive meanwhile do not count, so a copy always catches up.',
+  }),
+  'self.healing.shares': list('', {
+    importance: 'low',
+    update: 'cluster-wide',
+    ours: true,
+    hidden: true,
+    doc: 'Written by the controller: the brokers that wait for their share of the replicas, and those that were drained.',
   }),
   'self.healing.concurrent.moves': int(10, {
     atLeast: 1,
@@ -248,7 +262,7 @@ export const REPLICATION_SETTINGS = table({
     importance: 'medium',
     update: 'cluster-wide',
     ours: true,
-    doc: 'Self-healing starts no copy that would fill a disk above this part of its size, from 0 to 1. Copies in progress count. If a broker has several disks, the fullest one decides. A broker whose disk usage is unknown gets no copy. 1 turns this check off.',
+    doc: 'Self-healing starts no copy that would fill a disk above this part of its size, from 0 to 1. Copies in progress count. If a broker has several disks, the fullest one decides. A broker whose disk usage is unknown gets no copy. A disk that is a third of the way from this value to full is relieved down to this value. 1 turns both off.',
   }),
   'self.healing.interval.ms': long(5000, {
     atLeast: 100,

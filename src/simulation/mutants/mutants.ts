@@ -77,9 +77,9 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'machines-ignored',
     bug: 'the controller places several replicas of a partition on one machine, although others are free',
-    file: 'controller/topics/replica_placement.ts',
-    find: 'one.machine.uses - other.machine.uses ||',
-    replace: '',
+    file: 'controller/placement/choose_broker.ts',
+    find: 'const crowding = crowdingAt(broker, replicas, from);',
+    replace: 'const crowding = 0;',
     profile: { shapes: [[3, 0, 3]], faults: [{}], chaosMs: 10_000 },
   },
   {

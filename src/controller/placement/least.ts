@@ -1,4 +1,4 @@
-import { assert } from '../model/assert.ts';
+import { assert } from '../../model/assert.ts';
 
 /** The item that sorting would put first. Comparing makes no objects, as a large topic needs a million comparisons. */
 export function least<T>(items: readonly T[], compare: (one: T, other: T) => number): T {

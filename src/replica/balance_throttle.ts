@@ -1,0 +1,54 @@
+import type { NodeId, Offset } from '../model/ids.ts';
+import { isForBalance } from '../model/move_reason.ts';
+import type { Clock } from '../model/ports.ts';
+import type { Partition } from './partition.ts';
+
+/** A pause is made up for by a burst of at most this length. */
+const BURST_MS = 200;
+
+/** What a follower has appended from one response. */
+interface Copied {
+  readonly bytes: number;
+  readonly offsets: number;
+  readonly leaderHighWatermark: Offset;
+}
+
+/**
+ * Limits the rate at which this broker copies replicas that only move for balance. As many records as the leader commits
+ * meanwhile are free, so a copy gains on its leader at this rate, however busy the partition is.
+ */
+export class BalanceThrottle {
+  readonly #clock: Clock;
+  readonly #bytesPerSecond: () => number;
+  /** The time at which the bytes so far are within the rate. */
+  #paidMs = -Infinity;
+  readonly #copies = new WeakMap<Partition, { highWatermark: Offset; freeOffsets: number }>();
+
+  constructor(clock: Clock, bytesPerSecond: () => number) {
+    this.#clock = clock;
+    this.#bytesPerSecond = bytesPerSecond;
+  }
+
+  /** A copy is not slowed while its partition lacks another replica. */
+  concerns({ state }: Partition, nodeId: NodeId): boolean {
+    if (state === undefined || !isForBalance(state.moveReason)) return false;
+    const { addingReplicas = [], isr, replicas } = state;
+    return (
+      addingReplicas.includes(nodeId) && replicas.every(id => isr.includes(id) || addingReplicas.includes(id))
+    );
+  }
+
+  record(partition: Partition, { bytes, leaderHighWatermark: highWatermark, offsets }: Copied): void {
+    if (offsets <= 0) return;
+    const known = this.#copies.get(partition) ?? { highWatermark, freeOffsets: 0 };
+    const free = known.freeOffsets + Math.max(0, Number(highWatermark - known.highWatermark));
+    this.#copies.set(partition, { highWatermark, freeOffsets: Math.max(0, free - offsets) });
+    const chargedBytes = bytes * Math.max(0, 1 - free / offsets);
+    const earliestMs = this.#clock.monotonicMs() - BURST_MS;
+    this.#paidMs = Math.max(this.#paidMs, earliestMs) + (chargedBytes * 1000) / this.#bytesPerSecond();
+  }
+
+  isExceeded(): boolean {
+    return this.#paidMs > this.#clock.monotonicMs();
+  }
+}
