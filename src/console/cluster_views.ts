@@ -53,6 +53,7 @@ export function clusterView(node: ConsoleNode, addresses: HttpAddresses): Cluste
       status: health?.status ?? 'red',
       reasons: health?.reasons ?? [],
       survives: health?.survives ?? 0,
+      ...(health?.racks && { racks: health.racks }),
     },
     brokers,
     counts: { ...clusterTally(image, parts.node.current.minInsyncReplicas), activeBrokers: active.length },

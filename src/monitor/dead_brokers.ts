@@ -1,9 +1,11 @@
+import type { BrokerInRack } from '../controller/placement/spread.ts';
 import { NO_NODE } from '../model/ids.ts';
-import type { BrokerOnMachine } from '../model/machines.ts';
 import type { PartitionState } from './partition_health.ts';
 
-export interface BrokerState extends BrokerOnMachine {
+export interface BrokerState extends BrokerInRack {
   readonly isFenced: boolean;
+  /** Whether the broker is active, and has a log directory that is not cordoned. */
+  readonly takesReplicas: boolean;
   /** Set if the broker is fenced because the cluster needs a newer release, not because it is down. */
   readonly whyTooOld?: string | undefined;
   /** False for a broker that is not fenced, and still gives the caller no answer. */

@@ -6,6 +6,8 @@ import { deadBrokerAdvice } from './dead_brokers.ts';
 import { type ClusterView, imageState } from './image_state.ts';
 import { type HealthStatus, judgeCluster, type Problem, worstStatus } from './judge_cluster.ts';
 import type { PartitionState } from './partition_health.ts';
+import { rackLossText, spreadText, unknownRackText } from './rack_texts.ts';
+import type { SingleLoss } from './single_losses.ts';
 
 /** Why a cluster is not healthy. */
 export interface HealthReason {
@@ -30,6 +32,8 @@ export interface ClusterHealth {
   readonly reasons: readonly Explained<HealthReason>[];
   /** The number of further machines that can fail before writes with acks=all stop somewhere. */
   readonly survives: number;
+  /** The verdict on the loss of each rack; absent without racks, or without an active controller. */
+  readonly racks?: readonly SingleLoss[];
 }
 
 export interface Readiness {
@@ -78,10 +82,10 @@ function* notReady({ state, membership, metadata, quorum }: BrokerParts): Iterab
 
 /** The health of the cluster as far as this node knows it. @param more reasons from other sources than the view */
 export function clusterHealth(view: ClusterView, more: readonly HealthReason[] = []): ClusterHealth {
-  const { problems, survives } = judgeCluster(imageState(view), MOST_SUBJECTS);
+  const { problems, racks, survives } = judgeCluster(imageState(view), MOST_SUBJECTS);
   const reasons = causesFirst([...problems.map(reasonOf), ...more]);
   const status = worstStatus(reasons.map(each => each.status));
-  return { status, reasons, survives: status === 'red' ? 0 : survives };
+  return { status, reasons, survives: status === 'red' ? 0 : survives, ...(racks && { racks }) };
 }
 
 function reasonOf(problem: Problem<PartitionState>): HealthReason {
@@ -160,6 +164,18 @@ function described(problem: Problem<PartitionState>): Pick<HealthReason, 'text' 
       const { subjects } = problem;
       const text = `Log directories of this node failed: ${listed(subjects, MOST_SUBJECTS, count)}. Repair or replace the disk and start the node again; its log has the error.`;
       return { text, subjects: subjects.slice(0, MOST_SUBJECTS), command: 'odradek logdirs' };
+    }
+    case 'RackCannotBeLost': {
+      const subjects = problem.subjects.slice(0, MOST_SUBJECTS).map(({ name }) => name);
+      return { text: rackLossText(problem), subjects, command: 'odradek broker list' };
+    }
+    case 'ReplicasNotSpread': {
+      const subjects = problem.subjects.map(({ index, topic }) => `${topic}-${index}`);
+      return { text: spreadText(problem), subjects, command: 'odradek cluster rebalance' };
+    }
+    case 'RackUnknown': {
+      const subjects = problem.subjects.slice(0, MOST_SUBJECTS).map(({ id }) => String(id));
+      return { text: unknownRackText(problem.subjects), subjects, command: 'odradek broker list' };
     }
     case 'OpenToAll': {
       const { subjects } = problem;

@@ -1,5 +1,6 @@
 import type { BrokerParts } from '../broker/broker_parts.ts';
 import { whyTooOld } from '../controller/nodes/older_brokers.ts';
+import { hasUncordonedDirectory, isActive } from '../metadata/image/broker_registration.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import type { PartitionRegistration } from '../metadata/image/partition_registration.ts';
 import type { NodeId } from '../model/ids.ts';
@@ -44,7 +45,9 @@ export function imageState(view: ClusterView): ClusterState<PartitionRegistratio
     brokers: Array.from(image.cluster.brokers.values(), broker => ({
       id: broker.id,
       machine: broker.machine,
+      rack: broker.rack,
       isFenced: broker.fenced,
+      takesReplicas: hasUncordonedDirectory(broker) && isActive(broker),
       whyTooOld: whyTooOld(image, broker),
     })),
     voters,

@@ -5,6 +5,8 @@ import type { Clock } from '../model/ports.ts';
 import { type BrokerState, type DeadBroker, DeadBrokers } from './dead_brokers.ts';
 import { FirstOfMany } from './first_of_many.ts';
 import { type PartitionState, partitionHealth } from './partition_health.ts';
+import { ReplicaSpread } from './replica_spread.ts';
+import { type Nodes, placesOf, type Remedy, type SingleLoss, SingleLosses } from './single_losses.ts';
 import { Survival, toleratedFailures } from './survival.ts';
 
 /*
@@ -32,6 +34,10 @@ const STATUSES = {
   UnderReplicatedPartitions: 'yellow',
   PreferredReplicaImbalance: 'yellow',
   OfflineLogDirectory: 'yellow',
+  RackCannotBeLost: 'green',
+  // Rolling upgrades wait for green after each node, and the controller restores the spread only after the last one.
+  ReplicasNotSpread: 'green',
+  RackUnknown: 'green',
   SingleCopy: 'green',
   OpenToAll: 'green',
 } as const satisfies Readonly<Record<string, HealthStatus>>;
@@ -79,6 +85,12 @@ export interface PartitionSubject<P extends PartitionState> {
   readonly minInsyncReplicas: number;
 }
 
+/** A broker or voter without a rack, in a cluster that has racks. */
+export interface UnknownRack {
+  readonly id: number;
+  readonly isBroker: boolean;
+}
+
 /** The type of the subjects of each problem. */
 interface Subjects<P extends PartitionState> {
   readonly NoActiveController: never;
@@ -92,6 +104,9 @@ interface Subjects<P extends PartitionState> {
   readonly UnderReplicatedPartitions: PartitionSubject<P>;
   readonly PreferredReplicaImbalance: PartitionSubject<P>;
   readonly OfflineLogDirectory: string;
+  readonly RackCannotBeLost: SingleLoss;
+  readonly ReplicasNotSpread: PartitionSubject<P>;
+  readonly RackUnknown: UnknownRack;
   readonly SingleCopy: string;
   readonly OpenToAll: string;
 }
@@ -105,6 +120,8 @@ export type Problem<P extends PartitionState, Name extends ProblemName = Problem
     readonly count: number;
     /** The nodes that have the problem, or whose replicas the partitions lack. */
     readonly nodes: readonly number[];
+    /** Empty unless the problem is a rack that cannot be lost. */
+    readonly remedies: ReadonlySet<Remedy>;
   };
 }[Name];
 
@@ -113,6 +130,8 @@ export interface Judgement<P extends PartitionState = PartitionState> {
   readonly status: HealthStatus;
   /** The number of further machines that can fail before writes with acks=all stop somewhere. */
   readonly survives: number;
+  /** The verdict on the loss of each rack. Absent without racks, and without a controller to keep the facts current. */
+  readonly racks?: readonly SingleLoss[];
   /** Each name at most once. */
   readonly problems: readonly Problem<P>[];
 }
@@ -160,6 +179,17 @@ export async function judgeWithRests<P extends PartitionState>(
   }
 }
 
+/** Judges the loss of each machine, and then of each rack. */
+export function judgeSingleLosses(state: ClusterState): SingleLoss[] {
+  const nodes = nodesOf(state);
+  const kinds = [new SingleLosses('machine', nodes), new SingleLosses('rack', nodes)];
+  for (const { minInsyncReplicas, name: topic, partitions } of state.topics) {
+    for (const [index, partition] of partitions.entries())
+      for (const losses of kinds) losses.note({ topic, index, partition, minInsyncReplicas });
+  }
+  return kinds.flatMap(({ verdict }) => verdict.losses);
+}
+
 /** Stops after each partition. */
 function* judgeInSteps<P extends PartitionState>(
   state: ClusterState<P>,
@@ -179,7 +209,9 @@ function* judgeInSteps<P extends PartitionState>(
   const singleCopies = new FirstOfMany<string>(mostSubjects);
   const hasMoreMachines = countMachines(brokers) > 1;
   const dead = new DeadBrokers(brokers);
-  const survival = survivalOfNodes(state);
+  const survival = survivalOfNodes(nodesOf(state));
+  const hasRacks = brokers.some(({ rack }) => rack !== null);
+  const racks = hasRacks && hasActiveController ? new Racks<P>(state, mostSubjects) : undefined;
   for (const { minInsyncReplicas, name: topic, partitions: all } of topics) {
     let isSingleCopy = false;
     for (const [index, partition] of all.entries()) {
@@ -189,6 +221,7 @@ function* judgeInSteps<P extends PartitionState>(
         for (const id of dead.lacking(partition)) partitions[name].nodes.add(id);
       }
       dead.note(partition);
+      racks?.note({ topic, index, partition, minInsyncReplicas });
       survival.needs(Math.min(minInsyncReplicas, partition.replicas.length), partition.isr);
       if (partition.replicas.length === 1) isSingleCopy = true;
       yield;
@@ -208,19 +241,23 @@ function* judgeInSteps<P extends PartitionState>(
   found.add('OfflineLogDirectory', offlineLogDirectories, {
     nodes: state.brokersWithOfflineDirectories ?? [],
   });
+  const losses = racks?.addProblems(found);
   found.add('SingleCopy', singleCopies.first, { count: singleCopies.first.length + singleCopies.more });
   found.add('OpenToAll', openListeners);
-  return { ...found.judgement, survives: survival.machines };
+  return { ...found.judgement, survives: survival.machines, ...(losses && { racks: losses }) };
 }
 
 const idsOf = (nodes: readonly { readonly id: number }[]) => nodes.map(({ id }) => id);
 
-/** A cluster needs a majority of its voters, and a broker. */
-function survivalOfNodes({ brokers, silentIds = [], voterIds, voters = [] }: ClusterState): Survival {
+function nodesOf({ brokers, silentIds = [], voterIds, voters = [] }: ClusterState): Nodes {
   const down = brokers.filter(({ isFenced, isReachable }) => isFenced || isReachable === false);
   const lost = new Set([...silentIds, ...idsOf(down), ...idsOf(laggingVoters(voters))]);
+  return { brokers, voterIds: voterIds ?? idsOf(voters), lost };
+}
+
+/** A cluster needs a majority of its voters, and a broker. */
+function survivalOfNodes({ brokers, lost, voterIds: quorum }: Nodes): Survival {
   const alive = (ids: readonly number[]) => ids.filter(id => !lost.has(id));
-  const quorum = voterIds ?? idsOf(voters);
   const survival = new Survival(brokers);
   survival.needs(1, alive(idsOf(brokers)));
   if (quorum.length > 0) survival.needs(quorum.length - toleratedFailures(quorum.length), alive(quorum));
@@ -262,6 +299,42 @@ function addBrokers<P extends PartitionState>(
   found.add('BrokerUnreachable', unreachable, { nodes: idsOf(unreachable) });
 }
 
+/** Gathers the problems of a cluster that has racks. */
+class Racks<P extends PartitionState> {
+  readonly #nodes: Nodes;
+  readonly #losses: SingleLosses;
+  readonly #spread: ReplicaSpread;
+  readonly #crowded: FirstOfMany<PartitionSubject<P>>;
+
+  constructor(state: ClusterState<P>, mostSubjects: number) {
+    this.#nodes = nodesOf(state);
+    this.#losses = new SingleLosses('rack', this.#nodes);
+    this.#spread = new ReplicaSpread(state.brokers);
+    this.#crowded = new FirstOfMany(mostSubjects);
+  }
+
+  note(subject: PartitionSubject<P>): void {
+    const canSpreadBetter = this.#spread.canBeBetter(subject.partition);
+    if (canSpreadBetter) this.#crowded.add(subject);
+    this.#losses.note(subject, canSpreadBetter);
+  }
+
+  /** @returns the verdict on each rack */
+  addProblems(found: Problems<P>): readonly SingleLoss[] {
+    const { losses, remedies } = this.#losses.verdict;
+    const needed = losses.filter(({ canBeLost }) => !canBeLost);
+    found.add('RackCannotBeLost', needed, { remedies });
+    const { first, more } = this.#crowded;
+    found.add('ReplicasNotSpread', first, { count: first.length + more });
+    const brokerIds = new Set(idsOf(this.#nodes.brokers));
+    const unknown = placesOf(this.#nodes)
+      .filter(({ rack }) => rack === null)
+      .map(({ id }) => ({ id, isBroker: brokerIds.has(id) }));
+    found.add('RackUnknown', unknown);
+    return losses;
+  }
+}
+
 class Problems<P extends PartitionState> {
   readonly #problems: Problem<P>[] = [];
 
@@ -272,10 +345,12 @@ class Problems<P extends PartitionState> {
     {
       count = subjects.length,
       nodes = [],
+      remedies = new Set(),
       status = STATUSES[name],
-    }: { readonly count?: number; readonly nodes?: readonly number[]; readonly status?: HealthStatus } = {},
+    }: Partial<Pick<Problem<P>, 'count' | 'nodes' | 'remedies' | 'status'>> = {},
   ): void {
-    if (count > 0) this.#problems.push({ name, status, subjects, count, nodes } as unknown as Problem<P>);
+    if (count > 0)
+      this.#problems.push({ name, status, subjects, count, nodes, remedies } as unknown as Problem<P>);
   }
 
   get judgement(): Omit<Judgement<P>, 'survives'> {

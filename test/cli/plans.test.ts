@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type HealthFacts, judgeHealth } from '../../src/cli/cluster/health_verdict.ts';
 
-const BROKER = { id: 1, machine: null, isFenced: false, isReachable: true };
+const BROKER = { id: 1, machine: null, rack: null, isFenced: false, takesReplicas: true, isReachable: true };
 const HEALTHY: HealthFacts = {
   hasActiveController: true,
   openListeners: [],

@@ -34,6 +34,7 @@ export class ImageBuilder {
       epoch = 1n,
       lacksTransactions = false,
       machine = null as string | null,
+      rack = null as string | null,
       release = null as NodeRelease | null,
     } = {},
   ): this {
@@ -44,7 +45,7 @@ export class ImageBuilder {
       brokerEpoch: epoch,
       endPoints: [{ name: 'PLAINTEXT', host: `host${id}`, port: 9092, securityProtocol: 0 }],
       features: [],
-      rack: null,
+      rack,
       fenced,
       inControlledShutdown: false,
       logDirs: [],

@@ -2,7 +2,7 @@ import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { firstSentence } from '../../model/first_sentence.ts';
-import { survivalText } from '../../model/survival_text.ts';
+import { rackSurvivalText, survivalText } from '../../model/survival_text.ts';
 import { wait } from '../../model/wait.ts';
 import { partitionHealth } from '../../monitor/partition_health.ts';
 import { type Health, type HealthFacts, judgeHealth } from '../cluster/health_verdict.ts';
@@ -47,7 +47,7 @@ export const clusterHealth: Action<[], Options> = async (context, _args, options
 
 async function show(
   { output }: CommandContext,
-  { reasons, survives, verdict }: Health,
+  { racks, reasons, survives, verdict }: Health,
   facts: HealthFacts | Failure,
 ): Promise<void> {
   const { paint } = output;
@@ -69,8 +69,9 @@ async function show(
   };
   // Without a controller, brokers keep reporting the leaders and in-sync replicas that they knew last.
   const isStale = failed(facts) || !facts.hasActiveController;
+  const machines = isStale ? null : survives;
   await output.show(
-    { verdict, ...summary, survives, ...(isStale && { isStale }), reasons },
+    { verdict, ...summary, survives, ...(racks && { racks }), ...(isStale && { isStale }), reasons },
     factsBlock([
       ['Health', paints[verdict](verdict)],
       ['Brokers', failed(facts) ? 'unknown' : `${summary.brokersServing} of ${summary.brokers} serve`],
@@ -80,7 +81,7 @@ async function show(
       ],
       ['Without a leader', isStale ? 'unknown' : summary.leaderless],
       ['Under-replicated', isStale ? 'unknown' : summary.underReplicated],
-      ['Can still lose', survivalText(isStale ? null : survives)],
+      ['Can still lose', survivalText(machines) + rackSurvivalText(machines, racks)],
     ]),
     ...(reasons.length === 0 ? [] : [text(reasons.map(line).join('\n'))]),
   );

@@ -9,6 +9,7 @@ import { NodeNetwork } from '../../io/node_network.ts';
 import { NodeRandom } from '../../io/node_random.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import { judgeSingleLosses } from '../../monitor/judge_cluster.ts';
 import type { CommandContext } from '../command_context.ts';
 import type { ConnectionOptions } from '../connection/read_client_settings.ts';
 import { showVerdict, stepPrinter } from '../drill/drill_report.ts';
@@ -16,7 +17,6 @@ import { DrillRun } from '../drill/drill_run.ts';
 import { runFaults } from '../drill/fault_steps.ts';
 import { moveLeaders } from '../drill/leader_moves.ts';
 import { readLayout } from '../drill/read_layout.ts';
-import { judgeSingleLosses } from '../drill/single_losses.ts';
 import { PATIENCE_MS } from '../drill/workload.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
 import { parsePairs } from '../input/parse.ts';
@@ -93,7 +93,7 @@ async function drillRunning(context: CommandContext): Promise<number | Failure> 
     context.note(`odradek: The topic ${topic} may be left, and can be deleted: ${kept.message}`);
   if (failure !== undefined) return failure;
   await showVerdict(context.output, run, {
-    singleLosses: judgeSingleLosses(layout),
+    singleLosses: judgeSingleLosses(layout.state),
     caveats: layout.caveats,
   });
   return run.hasPassed ? ExitCode.ok : ExitCode.failed;

@@ -13,6 +13,8 @@ import {
   worstStatus,
 } from '../../monitor/judge_cluster.ts';
 import type { PartitionState } from '../../monitor/partition_health.ts';
+import { rackLossText, spreadText, unknownRackText } from '../../monitor/rack_texts.ts';
+import type { SingleLoss } from '../../monitor/single_losses.ts';
 import { limitText } from '../moves/limited_moves.ts';
 
 /*
@@ -52,13 +54,15 @@ export interface Health {
   readonly reasons: readonly HealthReason[];
   /** The number of further machines that can fail before writes with acks=all stop somewhere. */
   readonly survives: number;
+  /** The verdict on the loss of each rack; absent without racks, or without an active controller. */
+  readonly racks?: readonly SingleLoss[];
 }
 
 /** Maximum number of partitions or topics that a sentence names. */
 const MAX_NAMED = 5;
 
 export function judgeHealth(facts: HealthFacts): Health {
-  const { problems, survives } = judgeCluster(facts, Infinity);
+  const { problems, racks, survives } = judgeCluster(facts, Infinity);
   const judged = problems.flatMap(problem => {
     const { name: what, nodes, status } = problem;
     return [...new Set(textsOf(problem, facts))].map(text => ({ status, what, text, nodes }));
@@ -66,7 +70,7 @@ export function judgeHealth(facts: HealthFacts): Health {
   const found = causesFirst<FoundReason>([...judged, ...reportedReasons(facts), ...limitedMoves(facts)]);
   const verdict = worstStatus(found.map(({ status }) => status));
   const reasons = found.map(({ status, ...reason }) => ({ verdict: status, ...reason }));
-  return { verdict, reasons, survives: verdict === 'red' ? 0 : survives };
+  return { verdict, reasons, survives: verdict === 'red' ? 0 : survives, ...(racks && { racks }) };
 }
 
 function limitedMoves({ moveLimit, topics }: HealthFacts): FoundReason[] {
@@ -135,6 +139,12 @@ function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[]
       return problem.subjects.map(
         directory => `Log directory ${directory} is offline. Repair its disk and start the broker again.`,
       );
+    case 'RackCannotBeLost':
+      return [rackLossText(problem)];
+    case 'ReplicasNotSpread':
+      return [spreadText(problem)];
+    case 'RackUnknown':
+      return [unknownRackText(problem.subjects)];
     case 'OpenToAll':
       return [
         `Everyone who reaches ${listed(problem.subjects, MAX_NAMED)} may read and change everything. docs/deployment/security.md explains how to restrict access.`,

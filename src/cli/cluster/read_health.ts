@@ -39,13 +39,13 @@ export async function readHealthFacts(client: ClusterClient): Promise<HealthFact
   const topics = await allTopics(client);
   if (failed(topics)) return topics;
   const dirs = await Promise.all(
-    cluster.brokers.map(async ({ brokerId: id, isFenced, machine }) => {
-      if (isFenced) return { id, machine, isFenced, found: undefined, reasons: [] };
+    cluster.brokers.map(async ({ brokerId: id, isFenced, machine, rack }) => {
+      if (isFenced) return { id, machine, rack, isFenced, found: undefined, reasons: [] };
       const [reasons = [], found] = await Promise.all([
         inTime(client, healthReasonsOf(client, asNodeId(id))),
         inTime(client, describeLogDirs(client, asNodeId(id), [])),
       ]);
-      return { id, machine, isFenced, found, reasons: failed(reasons) ? [] : reasons };
+      return { id, machine, rack, isFenced, found, reasons: failed(reasons) ? [] : reasons };
     }),
   );
   if (dirs.some(({ found }) => failed(found) && found.code === Errors.CLUSTER_AUTHORIZATION_FAILED)) {
@@ -78,10 +78,15 @@ export async function readHealthFacts(client: ClusterClient): Promise<HealthFact
   const moving = new Map(failed(moves) ? [] : moves?.map(move => [partitionKey(move), move]));
   return {
     hasActiveController: failed(quorum) ? QUORUM_UNKNOWN.has(quorum.code) : (quorum?.leaderId ?? -1) >= 0,
-    brokers: dirs.map(({ found, id, isFenced, machine }) => ({
+    brokers: dirs.map(({ found, id, isFenced, machine, rack }) => ({
       id,
       machine,
+      rack,
       isFenced,
+      takesReplicas:
+        found !== undefined &&
+        !failed(found) &&
+        found.some(({ errorCode, isCordoned }) => errorCode === Errors.NONE && !isCordoned),
       isReachable: isFenced || (found !== undefined && !failed(found)),
     })),
     voters: failed(quorum) || quorum === undefined ? undefined : votersOf(quorum),

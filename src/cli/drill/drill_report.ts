@@ -1,9 +1,9 @@
 import { counted } from '../../model/counted.ts';
+import type { SingleLoss } from '../../monitor/single_losses.ts';
 import { table, text } from '../output/blocks.ts';
 import type { Output } from '../output/output.ts';
 import { formatCount } from '../output/units.ts';
 import type { DrillRun, StepResult } from './drill_run.ts';
-import type { SingleLoss } from './single_losses.ts';
 
 /** Lines are printed as the steps end, so the columns have fixed widths. */
 const STEP_WIDTH = 26;

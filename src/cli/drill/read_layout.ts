@@ -4,14 +4,14 @@ import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { countMachines } from '../../model/machines.ts';
-import { judgeCluster } from '../../monitor/judge_cluster.ts';
+import type { ClusterState } from '../../monitor/judge_cluster.ts';
 import { minInSync } from '../cluster/min_in_sync.ts';
 import { readHealthFacts } from '../cluster/read_health.ts';
-import type { ClusterLayout } from './single_losses.ts';
 
 const MAX_NAMED = 5;
 
-interface FoundLayout extends ClusterLayout {
+interface FoundLayout {
+  readonly state: ClusterState;
   readonly machinesInService: number;
   /** Sentences about facts that the layout may lack. */
   readonly caveats: readonly string[];
@@ -29,10 +29,6 @@ export async function readLayout(client: ClusterClient): Promise<FoundLayout | F
     return new Failure(Errors.UNKNOWN_SERVER_ERROR, `Cannot describe the quorum. ${advice}`);
   }
   const brokers = cluster.brokers.map(broker => ({ id: broker.brokerId, ...broker }));
-  const lagging = judgeCluster(facts, Infinity).problems.flatMap(problem =>
-    problem.name === 'QuorumVoterLagging' ? problem.subjects : [],
-  );
-  const down = new Set([...lagging, ...brokers.filter(({ isFenced }) => isFenced)].map(({ id }) => id));
   const names = facts.topics.map(({ name }) => name);
   const minimums = await minInSync(client, names);
   const unread = names.filter(name => !minimums.has(name));
@@ -41,16 +37,13 @@ export async function readLayout(client: ClusterClient): Promise<FoundLayout | F
   );
   const hasSeparateControllers = facts.voters.some(({ id }) => !brokers.some(broker => broker.id === id));
   return {
-    brokers,
-    voters: facts.voters.map(({ id }) => ({ id, isUp: !down.has(id) })),
-    partitions: facts.topics.flatMap(({ name, minInsyncReplicas, partitions }) =>
-      partitions.map(({ isr, replicas }, index) => ({
-        name: `${name}-${index}`,
-        isr,
-        replicas,
-        minIsr: minimums.get(name) ?? minInsyncReplicas,
+    state: {
+      ...facts,
+      topics: facts.topics.map(topic => ({
+        ...topic,
+        minInsyncReplicas: minimums.get(topic.name) ?? topic.minInsyncReplicas,
       })),
-    ),
+    },
     machinesInService: countMachines(brokers.filter(({ isFenced }) => !isFenced)),
     caveats: [
       ...shared.map(

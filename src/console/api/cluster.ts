@@ -16,12 +16,24 @@ export interface HealthReason {
   readonly causedBy?: string;
 }
 
+/** The verdict on the loss of a rack, by the replicas that are in sync now. */
+interface RackLoss {
+  readonly kind: string;
+  readonly name: string;
+  readonly nodes: readonly number[];
+  readonly canBeLost: boolean;
+  /** Empty if the rack can be lost. */
+  readonly reasons: readonly string[];
+}
+
 /** `GET /api/v1/health` */
 export interface Health {
   readonly status: 'green' | 'yellow' | 'red';
   readonly reasons: readonly HealthReason[];
   /** The number of further machines that can fail, whichever they are, before writes with acks=all stop somewhere. */
   readonly survives: number;
+  /** Absent if no broker has a rack, or this node knows no active controller. */
+  readonly racks?: readonly RackLoss[];
   readonly clusterId: string;
   /** The leader of the quorum; -1 when this node knows none. */
   readonly controllerId: number;
@@ -41,7 +53,7 @@ export interface Cluster {
   readonly version: string;
   /** The leader of the quorum, which is the active controller; null when this node knows none. */
   readonly controller: { readonly id: number; readonly epoch: number } | null;
-  readonly health: Pick<Health, 'reasons' | 'status' | 'survives'>;
+  readonly health: Pick<Health, 'racks' | 'reasons' | 'status' | 'survives'>;
   readonly brokers: readonly Broker[];
   readonly counts: {
     readonly topics: number;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import type { StepResult } from '../../../src/cli/drill/drill_run.ts';
-import type { SingleLoss } from '../../../src/cli/drill/single_losses.ts';
+import type { SingleLoss } from '../../../src/monitor/single_losses.ts';
 import { clusterPort } from '../../support/cluster_port.ts';
 import { Workplace } from '../../support/node_process.ts';
 

@@ -38,6 +38,13 @@ describe("the console's pages", { skip: withoutBrowser }, () => {
   const button = (name: string) => page.getByRole('button', { name, exact: true });
   const toast = (text: string) => page.getByRole('log', { name: 'Messages' }).getByText(text);
 
+  test('the overview names, as text, the rack that cannot be lost', async () => {
+    const data = new FixtureData();
+    data.racks = [{ kind: 'rack', name: '<b>east</b>', nodes: [1, 2], canBeLost: false, reasons: [] }];
+    await open('', data);
+    await page.getByText('one more machine, but not rack <b>east</b>').waitFor();
+  });
+
   test('the overview shows the health, the quorum leader and the leaders of partitions', async () => {
     await open();
     await page.getByText('Every partition has a leader').waitFor();

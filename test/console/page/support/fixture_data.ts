@@ -55,6 +55,7 @@ const ASSIGNORS: Readonly<Record<string, string>> = {
 /** The answers of a cluster of three brokers; broker 2 can be gone. */
 export class FixtureData {
   readonly size: FixtureSize;
+  racks: Cluster['health']['racks'];
   isBroker2Gone = false;
   /** Whether the first partition of each topic gets a replica. */
   isMoving = false;
@@ -145,6 +146,7 @@ export class FixtureData {
       health: {
         status: gone ? 'yellow' : 'green',
         survives: gone ? 0 : 1,
+        ...(this.racks && { racks: this.racks }),
         reasons: gone
           ? [
               {

@@ -1,4 +1,4 @@
-import { survivalText } from '../../../../model/survival_text.ts';
+import { rackSurvivalText, survivalText } from '../../../../model/survival_text.ts';
 import type { Alert } from '../../../api/alerts.ts';
 import type { Broker, Cluster, ReplicaMap } from '../../../api/cluster.ts';
 import type { RecentEvent } from '../../../api/events.ts';
@@ -105,6 +105,7 @@ function Glance({ cluster }: { cluster: Cluster }) {
   const { health, counts, controller, brokers, isStale } = cluster;
   const unknown = brokers.filter(({ isUnknown }) => isUnknown).length;
   const current = (count: number) => (isStale ? 'unknown' : formatCount(count));
+  const machines = isStale ? null : health.survives;
   const isInDoubt = health.status === 'yellow' && (isStale || unknown > 0);
   return (
     <Card title="Cluster">
@@ -135,7 +136,10 @@ function Glance({ cluster }: { cluster: Cluster }) {
               </a>
             )}
           </Figure>
-          <Figure name="Can still lose">{survivalText(isStale ? null : health.survives)}</Figure>
+          <Figure name="Can still lose">
+            {survivalText(machines)}
+            <small>{rackSurvivalText(machines, health.racks)}</small>
+          </Figure>
           <Figure name="Topics">
             <a href={linkTo(['topics'])}>{formatCount(counts.topics)}</a>
           </Figure>
