@@ -12,6 +12,8 @@ import type { ImageBuilder } from '../support/image_builder.ts';
 
 const all = [1, 2, 3];
 const three = (image: ImageBuilder) => image.broker(1).broker(2).broker(3);
+const inRacks = (image: ImageBuilder, racks: string) =>
+  [...racks].reduce((built, rack, at) => built.broker(at + 1, { rack }), image);
 
 interface Case {
   readonly cluster: string;
@@ -86,6 +88,27 @@ const TABLE: readonly Case[] = [
     problems: [],
   },
   {
+    cluster: 'with two of three replicas in one rack, and no broker in a third rack',
+    build: image =>
+      inRacks(image, 'aab')
+        .topicSetting('a', 'min.insync.replicas', '2')
+        .partition('a', 0, { replicas: all }),
+    status: 'green',
+    problems: ['RackCannotBeLost'],
+  },
+  {
+    cluster: 'with two of three replicas in one rack, and a broker in a third rack',
+    build: image => inRacks(image, 'aabc').partition('a', 0, { replicas: all }),
+    status: 'green',
+    problems: ['ReplicasNotSpread'],
+  },
+  {
+    cluster: 'with a broker that lacks a rack',
+    build: image => inRacks(image, 'ab').broker(3).partition('a', 0, { replicas: all }),
+    status: 'green',
+    problems: ['RackUnknown'],
+  },
+  {
     cluster: 'with a lost voter',
     build: three,
     view: {
@@ -118,7 +141,13 @@ const BESIDES: Readonly<Record<string, string>> = {
   UnderMinIsr: 'UnderReplicatedPartitions',
   BrokersDown: 'BrokerDown',
 };
-const WITHOUT_CLUSTER_RULE = ['SingleCopy', 'OpenToAll', 'NoActiveController'];
+const WITHOUT_CLUSTER_RULE = [
+  'SingleCopy',
+  'OpenToAll',
+  'NoActiveController',
+  'RackCannotBeLost',
+  'RackUnknown',
+];
 
 for (const { build, cluster, problems, status, view: more } of TABLE) {
   test(`health, alerts and "odradek cluster health" say the same of a cluster ${cluster}`, () => {
@@ -132,12 +161,7 @@ for (const { build, cluster, problems, status, view: more } of TABLE) {
     );
 
     const voters = state.voters?.map(voter => ({ ...voter, lag: null }));
-    const brokers = state.brokers.map(({ id, isFenced, machine }) => ({
-      id,
-      isFenced,
-      machine,
-      isReachable: true,
-    }));
+    const brokers = state.brokers.map(broker => ({ ...broker, isReachable: true }));
     const told = judgeHealth({ ...state, brokers, voters, topics: [...imageState(view).topics] });
     assert.equal(told.verdict, status);
     assert.deepEqual([...new Set(told.reasons.map(({ what }) => what))], problems);

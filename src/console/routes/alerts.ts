@@ -101,8 +101,9 @@ function shownRules(alerting: Alerting, settings: ReturnType<HttpServices['setti
   const builtIn = [
     ...CLUSTER_RULES.map(rule => ({ ...rule, scope: 'cluster' })),
     ...[...NODE_RULES, ...PROBE_RULES].map(rule => ({ ...rule, scope: 'node' })),
-  ].map(({ name, setting, scope }) => {
-    const { severity, forMs, threshold } = ruleSettings(settings, setting);
+  ].map(rule => {
+    const { name, setting, scope } = rule;
+    const { severity, forMs, threshold } = ruleSettings(settings, rule);
     return {
       name,
       scope,

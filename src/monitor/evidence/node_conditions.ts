@@ -11,7 +11,7 @@ export function conditionsOf<View>(
 ): NodeCondition[] {
   return rules.flatMap(({ find, health, name, setting }) => {
     if (health === undefined) return [];
-    const { findings = [] } = findingsOf(find(view, ruleSettings(parts.node.current, setting).threshold));
+    const { findings = [] } = findingsOf(find(view, ruleSettings(parts.node.current, { setting }).threshold));
     return findings
       .filter(finding => finding.health !== 'green')
       .map(finding => ({

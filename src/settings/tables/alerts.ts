@@ -84,6 +84,11 @@ export const ALERT_RULES = {
     forMs: MINUTE_MS,
     when: 'replicas of dead brokers can not be rebuilt, because that would fill other disks',
   },
+  'replicas.not.spread': {
+    severity: 'warning',
+    forMs: 20 * MINUTE_MS,
+    when: 'replicas could be spread better over racks, and self-healing is off or has had self.healing.dead.ms to begin',
+  },
   'broker.down': {
     severity: 'critical',
     forMs: MINUTE_MS,

@@ -3,9 +3,10 @@ import { test } from 'node:test';
 import { MAX_ALERTS_OF_RULE } from '../../../src/model/limits.ts';
 import type { Finding } from '../../../src/monitor/alerts/alert.ts';
 import { CLUSTER_RULES, type ClusterAlertView } from '../../../src/monitor/alerts/rules/cluster_rules.ts';
-import { findingsOf } from '../../../src/monitor/alerts/rules/rule.ts';
+import { evaluate, findingsOf } from '../../../src/monitor/alerts/rules/rule.ts';
 import { imageState } from '../../../src/monitor/image_state.ts';
 import { judgeCluster } from '../../../src/monitor/judge_cluster.ts';
+import { resolveBrokerSettings } from '../../../src/settings/broker_settings.ts';
 import { clusterView, WITHOUT_EVENTS } from '../../support/cluster_view.ts';
 import type { ImageBuilder } from '../../support/image_builder.ts';
 
@@ -312,6 +313,30 @@ test('rules without data return undefined, not an empty list', () => {
   const unknown = view(three, { groups: undefined, voters: undefined });
   for (const rule of ['ConsumerGroupStopped', 'GroupUnread', 'GroupRebalancing', 'QuorumVoterLagging'])
     assert.equal(found(rule, unknown, 0), undefined, rule);
+});
+
+test('ReplicasNotSpread waits until self-healing has had its turn', () => {
+  const crowded = view(image => {
+    for (const [at, rack] of [...'aabc'].entries()) image.broker(at + 1, { rack });
+    image.partition('a', 0, { replicas: all }).partition('a', 1, { replicas: [2, 3, 4] });
+  });
+  const rules = CLUSTER_RULES.filter(({ name }) => name === 'ReplicasNotSpread');
+  const evaluated = (properties: Record<string, string>) =>
+    evaluate(rules, crowded, resolveBrokerSettings(new Map(Object.entries(properties)), 'host').settings)[0]!;
+  const { findings, forMs, severity } = evaluated({});
+  assert.deepEqual([severity, forMs / 60_000, findings!.length], ['warning', 30, 1]);
+  assert.match(findings![0]!.summary, /^1 partition has .*: a-0\. .*cluster rebalance --execute/);
+  assert.equal(evaluated({ 'self.healing.dead.ms': '3600000' }).forMs / 60_000, 80);
+  for (const setting of ['self.healing.enable', 'self.healing.fill.enable'])
+    assert.equal(evaluated({ [setting]: 'false' }).forMs / 60_000, 20, setting);
+});
+
+test('ReplicasNotSpread does not count on a fenced broker', () => {
+  const away = view(image => {
+    for (const [at, rack] of [...'aabc'].entries()) image.broker(at + 1, { rack, fenced: rack === 'c' });
+    image.partition('a', 0, { replicas: all });
+  });
+  assert.deepEqual(found('ReplicasNotSpread', away, 0), []);
 });
 
 function found(rule: string, looked: ClusterAlertView, threshold: number): readonly Finding[] | undefined {

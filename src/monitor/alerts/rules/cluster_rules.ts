@@ -11,6 +11,7 @@ import {
   type PartitionSubject,
   type VoterState,
 } from '../../judge_cluster.ts';
+import { spreadText } from '../../rack_texts.ts';
 import { EVENT_WINDOW_MS } from '../../recent_events.ts';
 import type { Finding } from '../alert.ts';
 import type { PartitionVerdict } from '../groups/burrow.ts';
@@ -130,6 +131,24 @@ export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
               command: 'odradek logdirs',
             },
           ],
+  },
+  {
+    name: 'ReplicasNotSpread',
+    setting: 'replicas.not.spread',
+    graceMs: ({ selfHealingDeadMs, selfHealingEnable, selfHealingFillEnable }) =>
+      selfHealingEnable && selfHealingFillEnable ? selfHealingDeadMs : 0,
+    find: ({ judgement }) => {
+      const problem = findProblem(judgement, 'ReplicasNotSpread');
+      if (problem === undefined) return [];
+      return [
+        {
+          labels: {},
+          value: problem.count,
+          summary: spreadText(problem),
+          command: 'odradek cluster rebalance',
+        },
+      ];
+    },
   },
   { name: 'BrokerDown', setting: 'broker.down', find: fencedBrokers },
   { name: 'BrokerHangs', setting: 'broker.hangs', find: ({ hanging = [] }) => hanging },

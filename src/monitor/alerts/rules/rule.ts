@@ -11,6 +11,8 @@ export interface Rule<View> {
   readonly setting: AlertRuleName;
   /** For rules about events, which don't last: how long their alerts keep firing. */
   readonly keepFiringForMs?: number;
+  /** For problems that the cluster repairs after a delay: that delay, which is added to `alert.….for.ms`. */
+  readonly graceMs?: (settings: BrokerSettings) => number;
   /** For rules about a node: the health of the cluster while the rule has a finding, even if its alert is off. */
   readonly health?: 'yellow' | 'red';
   /**
@@ -36,12 +38,15 @@ interface RuleSettings {
   readonly threshold: number;
 }
 
-export function ruleSettings(settings: BrokerSettings, rule: AlertRuleName): RuleSettings {
+export function ruleSettings(
+  settings: BrokerSettings,
+  { graceMs, setting }: Pick<Rule<never>, 'graceMs' | 'setting'>,
+): RuleSettings {
   const values = settings as unknown as Readonly<Record<string, unknown>>;
-  const of = (what: string) => values[camelCase(`alert.${rule}.${what}`)];
+  const of = (what: string) => values[camelCase(`alert.${setting}.${what}`)];
   return {
     severity: of('severity') as SeveritySetting,
-    forMs: of('for.ms') as number,
+    forMs: (of('for.ms') as number) + (graceMs?.(settings) ?? 0),
     threshold: (of('threshold') as number | undefined) ?? Number.NaN,
   };
 }
@@ -53,8 +58,9 @@ export function evaluate<View>(
   settings: BrokerSettings,
 ): Evaluation[] {
   const evaluations: Evaluation[] = [];
-  for (const { name, setting, keepFiringForMs = 0, find } of rules) {
-    const { severity, forMs, threshold } = ruleSettings(settings, setting);
+  for (const rule of rules) {
+    const { name, keepFiringForMs = 0, find } = rule;
+    const { severity, forMs, threshold } = ruleSettings(settings, rule);
     if (severity === 'off') continue;
     evaluations.push({ name, severity, forMs, keepFiringForMs, ...findingsOf(find(view, threshold)) });
   }
