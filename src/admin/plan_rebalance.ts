@@ -8,7 +8,7 @@ import type { MoveReason } from '../model/move_reason.ts';
 import { findUnknownBroker } from './plan_reassignment.ts';
 import { type PlacedBroker, readPlacement } from './read_placement.ts';
 
-export const DEFAULT_SAMPLE_MS = 5_000;
+const DEFAULT_SAMPLE_MS = 5_000;
 
 export interface RebalanceMove extends PlannedMove {
   readonly reason: MoveReason;

@@ -6,7 +6,7 @@ import type { Partition } from './partition.ts';
 /** A pause is made up for by a burst of at most this length. */
 const BURST_MS = 200;
 
-/** What a follower has appended from one response. */
+/** The records that a follower has appended from one response. */
 interface Copied {
   readonly bytes: number;
   readonly offsets: number;

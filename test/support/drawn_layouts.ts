@@ -70,7 +70,7 @@ export function drawLayout(seed: number, shape: Shape = {}): DrawnLayout {
   };
 }
 
-export function bytesByMachine({ brokers, partitions }: DrawnLayout): Map<string, number> {
+function bytesByMachine({ brokers, partitions }: DrawnLayout): Map<string, number> {
   const machines = new Map(brokers.map(({ id, machine }) => [id, machine!]));
   const used = new Map(brokers.map(({ machine }) => [machine!, 0]));
   for (const { replicas, sizeBytes = 0 } of partitions)

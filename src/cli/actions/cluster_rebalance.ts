@@ -99,7 +99,7 @@ async function show(context: CommandContext, plan: RebalancePlan, isDone: boolea
   await context.output.show(result, ofBrokers, ofMoves, ...notes.map(text));
 }
 
-/** What the plan has to leave out. */
+/** Sentences about the brokers and partitions that the plan has to leave out. */
 function remarksOn({ belowMinIsr, brokers, unsettled }: RebalancePlan): string[] {
   const remarks = brokers.flatMap(({ hindrance, id, isCramped }) => {
     if (hindrance !== null) return `Broker ${id} gets nothing, because it ${HINDRANCES[hindrance]}.`;

@@ -40,7 +40,7 @@ interface Capacity {
   readonly isMoving: boolean;
 }
 
-/** What a plan assumes about the brokers. It is dropped when that changes. */
+/** The brokers as a plan has found them. The plan is dropped when they change. */
 interface Assumptions {
   readonly brokers: readonly RegisteredFacts[];
   readonly newcomers: readonly NodeId[];

@@ -2,7 +2,7 @@ import type { Broker, Layout, PlacedPartition, Steps } from './layout.ts';
 import { least } from './least.ts';
 import { isFree, isSafeMove } from './safety_goals.ts';
 
-/** What evening out may change. */
+/** The brokers and replicas that evening out may change. */
 export interface Scope {
   /** The brokers that should get their share. */
   readonly receivers: ReadonlySet<Broker>;

@@ -9,7 +9,7 @@ import { type BrokerInRack, type Site, siteOf } from './spread.ts';
  * - `closed`: gets nothing.
  * - `leaving`: loses its replicas.
  */
-export type Stance = 'open' | 'reluctant' | 'closed' | 'leaving';
+type Stance = 'open' | 'reluctant' | 'closed' | 'leaving';
 
 export interface BrokerFacts extends BrokerInRack {
   readonly stance: Stance;

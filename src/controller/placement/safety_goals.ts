@@ -10,7 +10,7 @@ const NEGLIGIBLE = 1e-4;
 export const isFree = ({ facts }: PlacedPartition): boolean => facts.isFixed !== true;
 
 /** Whether an optional copy may go to the broker. */
-export function takesCopy(broker: Broker, partition: PlacedPartition): boolean {
+function takesCopy(broker: Broker, partition: PlacedPartition): boolean {
   return broker.stance === 'open' && hasRoom(broker, partition);
 }
 
