@@ -107,6 +107,7 @@ export const SCRIPTS: Readonly<Record<string, Script>> = {
       console: benchmark('console', "the console's page in Chromium"),
       failover: benchmark('failover', 'the pause when a leader is killed, stopped or hung'),
       io: benchmark('io', 'sockets, files, simulated time and the start'),
+      planner: benchmark('planner', 'plans for moving the replicas of 20,000 partitions'),
       registry: benchmark('registry', 'the schema registry, and validation at the broker'),
       services: benchmark('services', 'how long services with six clients stop in each fault'),
       latency: benchmark('latency', 'the table and the plot of docs/performance.md'),

@@ -1,5 +1,6 @@
 import type { BrokerParts } from '../broker/broker_parts.ts';
 import { whyTooOld } from '../controller/nodes/older_brokers.ts';
+import { BROKER_SHARES } from '../metadata/broker_shares.ts';
 import { hasUncordonedDirectory, isActive } from '../metadata/image/broker_registration.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import type { PartitionRegistration } from '../metadata/image/partition_registration.ts';
@@ -47,7 +48,10 @@ export function imageState(view: ClusterView): ClusterState<PartitionRegistratio
       machine: broker.machine,
       rack: broker.rack,
       isFenced: broker.fenced,
-      takesReplicas: hasUncordonedDirectory(broker) && isActive(broker),
+      takesReplicas:
+        hasUncordonedDirectory(broker) &&
+        isActive(broker) &&
+        BROKER_SHARES.read(image.configs).get(broker.id) !== 'drained',
       whyTooOld: whyTooOld(image, broker),
     })),
     voters,

@@ -20,8 +20,9 @@ interface Copied {
 export class BalanceThrottle {
   readonly #clock: Clock;
   readonly #bytesPerSecond: () => number;
-  /** The time at which the bytes so far are within the rate. */
-  #paidMs = -Infinity;
+  /** The bytes that were copied ahead of the rate, as of {@link #countedMs}. */
+  #excessBytes = 0;
+  #countedMs = -Infinity;
   readonly #copies = new WeakMap<Partition, { highWatermark: Offset; freeOffsets: number }>();
 
   constructor(clock: Clock, bytesPerSecond: () => number) {
@@ -43,12 +44,19 @@ export class BalanceThrottle {
     const known = this.#copies.get(partition) ?? { highWatermark, freeOffsets: 0 };
     const free = known.freeOffsets + Math.max(0, Number(highWatermark - known.highWatermark));
     this.#copies.set(partition, { highWatermark, freeOffsets: Math.max(0, free - offsets) });
-    const chargedBytes = bytes * Math.max(0, 1 - free / offsets);
-    const earliestMs = this.#clock.monotonicMs() - BURST_MS;
-    this.#paidMs = Math.max(this.#paidMs, earliestMs) + (chargedBytes * 1000) / this.#bytesPerSecond();
+    this.#count(bytes * Math.max(0, 1 - free / offsets));
   }
 
   isExceeded(): boolean {
-    return this.#paidMs > this.#clock.monotonicMs();
+    if (this.#excessBytes > 0) this.#count(0);
+    return this.#excessBytes > 0;
+  }
+
+  #count(bytes: number): void {
+    const nowMs = this.#clock.monotonicMs();
+    const bytesPerMs = this.#bytesPerSecond() / 1000;
+    const leftBytes = this.#excessBytes - (nowMs - this.#countedMs) * bytesPerMs;
+    this.#excessBytes = Math.max(leftBytes, -BURST_MS * bytesPerMs) + bytes;
+    this.#countedMs = nowMs;
   }
 }

@@ -188,7 +188,13 @@ test('a reassignment adds replicas, waits until they are in sync, and removes th
     {
       name: 'a',
       partitions: [
-        { partitionIndex: 0, replicas: [4, 5, 1, 2, 3], addingReplicas: [4, 5], removingReplicas: [2, 3] },
+        {
+          partitionIndex: 0,
+          replicas: [4, 5, 1, 2, 3],
+          addingReplicas: [4, 5],
+          removingReplicas: [2, 3],
+          moveReason: '',
+        },
       ],
     },
   ]);

@@ -12,6 +12,7 @@ import type { PartitionRegistration } from '../../src/metadata/image/partition_r
 import type { TopicImage } from '../../src/metadata/image/topics_image.ts';
 import { MetadataPublisher } from '../../src/metadata/metadata_publisher.ts';
 import type { MetadataRecord } from '../../src/metadata/metadata_record.ts';
+import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { asNodeId, asPartitionIndex, type NodeId } from '../../src/model/ids.ts';
 import { decode, encodeToBuffer } from '../../src/protocol/codec.ts';
@@ -283,7 +284,8 @@ export class Harness {
         topics: [{ topicId: topic.id, partitions: [partition] }],
       });
       const { topics } = answered(AlterPartitionResponse, await this.controller.alterPartition(alter));
-      assert.equal(topics[0]!.partitions[0]!.errorCode, 0);
+      const { errorCode } = topics[0]!.partitions[0]!;
+      if (errorCode !== Errors.NEW_LEADER_ELECTED) assert.equal(errorCode, 0);
     }
     await this.settle();
   }

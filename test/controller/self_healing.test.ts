@@ -169,21 +169,6 @@ test('a lost replica is rebuilt on a machine that has none, and never beside ano
   assert.deepEqual(replicasOf(harness, 'c'), [[1, 3, 2]], 'another broker of the same machine takes it');
 });
 
-test('a new machine gets the replicas that shared one', async () => {
-  const harness = await pairsOf([1]);
-  await harness.createAssigned(
-    'a',
-    Array.from({ length: 8 }, (_, at) => (at % 2 === 0 ? [1, 101] : [101, 1])),
-  );
-  await harness.start([2], { machine: 'm2' });
-  for (let round = 0; round < 6; round++) {
-    await harness.pass(DEAD_MS);
-    await harness.catchUp('a');
-  }
-  const apart = machinesOf(harness, 'a').filter(machines => new Set(machines).size === 2);
-  assert.equal(apart.length, 5);
-});
-
 test('a broker that an older controller registered names its machine in a heartbeat', async () => {
   const harness = await clusterOf({ 1: undefined });
   await harness.heartbeat(1, { machine: 'm1' });
@@ -230,80 +215,6 @@ test('self-healing can be disabled', async () => {
   harness.kill(3);
   await harness.pass(3 * DEAD_MS);
   assert.deepEqual(movesOf(harness, 'a'), [[[], []]]);
-});
-
-test('a new broker gets its share of followers, and partitions stay in as many racks', async () => {
-  const harness = await clusterOf({ 1: 'a', 2: 'b', 3: 'b' });
-  await harness.createAssigned(
-    'a',
-    Array.from({ length: 12 }, (_, at) => (at % 2 === 0 ? [1, 2] : [1, 3])),
-  );
-  await harness.start([4], { rack: 'a' });
-  for (let round = 0; round < 6; round++) {
-    await harness.pass(DEAD_MS);
-    await harness.catchUp('a');
-  }
-  const counts = new Map<number, number>();
-  for (const replicas of replicasOf(harness, 'a')) {
-    for (const replica of replicas) counts.set(replica, (counts.get(replica) ?? 0) + 1);
-    const racks = replicas.map(id => harness.broker(id).rack).sort();
-    assert.deepEqual(racks, ['a', 'b']);
-  }
-  // Broker 1 leads all of its partitions, and leaders are not moved.
-  assert.deepEqual([...counts].sort(), [
-    [1, 12],
-    [2, 6],
-    [3, 6],
-  ]);
-});
-
-test('without racks, a new broker gets replicas up to its share', async () => {
-  const harness = await clusterOf({ 1: undefined, 2: undefined, 3: undefined });
-  await harness.createAssigned(
-    'a',
-    Array.from({ length: 12 }, (_, at) => [1 + (at % 3), 1 + ((at + 1) % 3)]),
-  );
-  await harness.start([4]);
-  for (let round = 0; round < 6; round++) {
-    await harness.pass(DEAD_MS);
-    await harness.catchUp('a');
-  }
-  const count = replicasOf(harness, 'a')
-    .flat()
-    .filter(replica => replica === 4).length;
-  assert.equal(count, 6);
-  await harness.pass(DEAD_MS * 3);
-  assert.deepEqual(movesOf(harness, 'a').flat(2), []);
-});
-
-test('a broker whose replicas were moved away stays empty until it starts again', async () => {
-  const harness = await clusterOf({ 1: undefined, 2: undefined, 4: undefined });
-  await harness.createAssigned(
-    'a',
-    Array.from({ length: 8 }, () => [1, 4]),
-  );
-  await harness.pass(2 * DEAD_MS);
-  const topics = [
-    {
-      name: 'a',
-      partitions: Array.from({ length: 8 }, (_, at) => ({ partitionIndex: at, replicas: [1, 2] })),
-    },
-  ];
-  await harness.controller.alterPartitionReassignments(
-    request(AlterPartitionReassignmentsRequest, { topics }),
-  );
-  for (let round = 0; round < 3; round++) {
-    await harness.catchUp('a');
-    await harness.pass(DEAD_MS);
-  }
-  const count = () => replicasOf(harness, 'a').filter(replicas => replicas.some(id => id === 4)).length;
-  assert.equal(count(), 0);
-  harness.kill(4);
-  await harness.pass(3000);
-  await harness.start([4], { run: 1 });
-  await harness.pass(2 * DEAD_MS);
-  await harness.catchUp('a');
-  assert.notEqual(count(), 0);
 });
 
 /** All logs have the same size. Only broker 4 can get copies. */

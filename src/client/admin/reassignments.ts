@@ -11,7 +11,7 @@ import { answeredFailure, type Outcome } from './answers.ts';
 interface Reassignment extends TopicPartition {
   /** Null cancels the current reassignment. */
   readonly replicas: readonly number[] | null;
-  /** It is shown with the move. A move for balance has a limited rate, and its first replica leads when it ends. */
+  /** It is shown with the move. Its first replica leads when it ends, and a move for balance has a limited rate. */
   readonly moveReason?: MoveReason;
 }
 

@@ -140,7 +140,7 @@ export class Balancer {
       }
     }
     this.#waiting.push(...unsized.reverse());
-    // Moves that were dropped may well be in the next plan too.
+    // A plan whose moves were all dropped counts as empty, since the next one may be the same.
     if (moves.length > 0) this.#idleUntilMs = -Infinity;
     return moves;
   }
@@ -150,9 +150,10 @@ export class Balancer {
     const assumed = this.#assumed;
     if (!this.#isDue || this.#isPlanning || assumed === undefined) return false;
     this.#isPlanning = true;
-    const { moves, filled } = await this.#plan(context, assumed);
+    const plan = await this.#plan(context, assumed);
     this.#isPlanning = false;
-    if (this.#assumed !== assumed) return false;
+    if (plan === undefined || this.#assumed !== assumed) return false;
+    const { moves, filled } = plan;
     this.#isDue = false;
     this.#waiting = moves.toReversed();
     this.#filled = filled;
@@ -161,10 +162,11 @@ export class Balancer {
     return moves.length > 0;
   }
 
+  /** @returns undefined if the disks cannot be asked now */
   async #plan(
     context: ControllerContext,
     { brokers, newcomers }: Assumptions,
-  ): Promise<{ moves: readonly PlannedMove[]; filled: readonly NodeId[] }> {
+  ): Promise<{ moves: readonly PlannedMove[]; filled: readonly NodeId[] } | undefined> {
     const { disks, image, settings } = context;
     const maxDiskUsage = settings.selfHealingMaxDiskUsage;
     const isRelieved =
@@ -173,7 +175,8 @@ export class Balancer {
     const canRelieve = !isRelieved && brokers.some(isFull) && !brokers.every(isFull);
     if (newcomers.length === 0 && !canRelieve && !(await this.#isCrowded(context, brokers)))
       return { moves: [], filled: [] };
-    const reports = await disks.describeAll(image.cluster.brokers);
+    const reports = await disks.refreshAll(image.cluster.brokers);
+    if (reports === undefined) return undefined;
     const partitions = partitionFactsOf(context, reports);
     const measured = brokers.map((broker): RegisteredFacts => {
       const { directories = [] } = reports.get(broker.id) ?? {};

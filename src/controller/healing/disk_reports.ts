@@ -118,39 +118,42 @@ export class DiskReports {
   async refresh(brokers: ReadonlyMap<NodeId, BrokerRegistration>, wanted: WantedSizes): Promise<boolean> {
     const ageMs = this.#clock.monotonicMs() - this.#askedMs;
     if (this.#isAsking || (!wanted.isUrgent && ageMs < CALM_INTERVAL_MS)) return false;
+    await this.#askActive(brokers, id => wanted.of(id));
+    return true;
+  }
+
+  /** Asks all active brokers for new reports with all their logs. @returns undefined while an earlier round is running */
+  async refreshAll(
+    brokers: ReadonlyMap<NodeId, BrokerRegistration>,
+  ): Promise<Map<NodeId, DiskReport> | undefined> {
+    if (this.#isAsking) return undefined;
+    await this.#askActive(brokers, () => 'all');
+    return new Map(this.#reports);
+  }
+
+  async #askActive(
+    brokers: ReadonlyMap<NodeId, BrokerRegistration>,
+    logsOf: (id: NodeId) => LogNames | 'all',
+  ): Promise<void> {
     this.#isAsking = true;
     this.#rounds++;
     this.#askedMs = this.#clock.monotonicMs();
     for (const id of this.#reports.keys()) if (!isActive(brokers.get(id))) this.#reports.delete(id);
-    await askActive(brokers, broker => this.#ask(broker, wanted.of(broker.id)));
+    const waiting = [...brokers.values()].filter(isActive);
+    while (waiting.length > 0) {
+      await Promise.all(
+        waiting.splice(-CONCURRENT_QUESTIONS).map(broker => this.#ask(broker, logsOf(broker.id))),
+      );
+    }
     this.#isAsking = false;
-    return true;
   }
 
-  /** Asks all active brokers for reports with all their logs. These are large, and are not kept. */
-  async describeAll(brokers: ReadonlyMap<NodeId, BrokerRegistration>): Promise<Map<NodeId, DiskReport>> {
-    const reports = new Map<NodeId, DiskReport>();
-    await askActive(brokers, async broker => {
-      const report = await this.#describe(broker, 'all');
-      if (!failed(report)) reports.set(broker.id, report);
-    });
-    return reports;
-  }
-
-  async #ask(broker: BrokerRegistration, logs: LogNames): Promise<void> {
+  async #ask(broker: BrokerRegistration, logs: LogNames | 'all'): Promise<void> {
     const round = this.#rounds;
     const report = await this.#describe(broker, logs);
     if (failed(report)) this.#reports.delete(broker.id);
     else this.#reports.set(broker.id, { ...report, round });
   }
-}
-
-async function askActive(
-  brokers: ReadonlyMap<NodeId, BrokerRegistration>,
-  ask: (broker: BrokerRegistration) => Promise<void>,
-): Promise<void> {
-  const waiting = [...brokers.values()].filter(isActive);
-  while (waiting.length > 0) await Promise.all(waiting.splice(-CONCURRENT_QUESTIONS).map(ask));
 }
 
 /** The report in a broker's answer to DescribeLogDirs. */

@@ -58,11 +58,11 @@ export class DiskRoom {
     }
     const { directories } = report;
     if (directories.length === 0 || directories.some(each => each.totalBytes < 0)) return 'silent';
+    const neededBytes = this.#sizeOf(place) + (this.#reservedBytes.get(this.#machineOf(broker)) ?? 0);
     if (disks.isOutdated(broker)) {
       this.wanted.isUrgent = true;
       return 'unsized';
     }
-    const neededBytes = this.#sizeOf(place) + (this.#reservedBytes.get(this.#machineOf(broker)) ?? 0);
     if (Number.isNaN(neededBytes)) return 'unsized';
     return directories.every(each => roomOf(each, this.#maxUsage) >= neededBytes) ? 'fits' : 'full';
   }

@@ -1,16 +1,16 @@
 import { isEven, type Scope, type Tally } from './even_replicas.ts';
-import type { Broker, Layout, PlacedPartition, Steps } from './layout.ts';
+import type { Broker, Layout, PlacedPartition, PlacedTopic, Steps } from './layout.ts';
 import { least } from './least.ts';
 import { isFree } from './safety_goals.ts';
 
-/** Evens out the preferred leaders of each topic, and then the remainders of all topics. Copies nothing. */
-export function* evenLeaders(layout: Layout, scope: Scope): Steps {
+/** Evens out the preferred leaders of each of these topics, and then the remainders of all topics. Copies nothing. */
+export function* evenLeaders(layout: Layout, scope: Scope, topics: readonly PlacedTopic[]): Steps {
   const open = layout.brokers.filter(({ stance }) => stance === 'open');
   const evenOut = function* (tally: Tally): Steps {
     yield;
     if (!isEven(layout, open, tally)) yield* handOver(layout, scope, tally);
   };
-  for (const { leaders, partitions } of layout.topics)
+  for (const { leaders, partitions } of topics)
     yield* evenOut({ partitions, countOf: ({ index }) => leaders[index]!, minGap: 2 });
   yield* evenOut({
     partitions: layout.partitions,

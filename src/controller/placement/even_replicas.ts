@@ -1,6 +1,7 @@
-import type { Broker, Layout, PlacedPartition, Steps } from './layout.ts';
+import type { Broker, Layout, PlacedPartition, PlacedTopic, Steps } from './layout.ts';
 import { least } from './least.ts';
 import { isFree, isSafeMove } from './safety_goals.ts';
+import { crowdingChange } from './spread.ts';
 
 /** The brokers and replicas that evening out may change. */
 export interface Scope {
@@ -22,9 +23,9 @@ export interface Tally {
 /** The totals of brokers may differ by this fraction of their mean: a few replicas are not worth a copy. */
 const TOTAL_TOLERANCE = 0.05;
 
-/** Evens out the replicas of each topic, and then the remainders of all topics. */
-export function* evenReplicas(layout: Layout, scope: Scope): Steps {
-  for (const { partitions, replicas } of layout.topics) {
+/** Evens out the replicas of each of these topics, and then the remainders of all topics. */
+export function* evenReplicas(layout: Layout, scope: Scope, topics: readonly PlacedTopic[]): Steps {
+  for (const { partitions, replicas } of topics) {
     yield* evenOut(layout, scope, { partitions, countOf: ({ index }) => replicas[index]!, minGap: 2 });
   }
   const open = layout.brokers.filter(({ stance }) => stance === 'open');
@@ -90,8 +91,9 @@ function costOf({ before, sizeBytes }: PlacedPartition, from: Broker): number {
 class Offers {
   readonly #tally: Tally;
   readonly #held: PlacedPartition[][];
-  readonly #sorted = new Set<Broker>();
   readonly #positions = new Map<number, number>();
+  /** The same for each giver and rack. Often no replica may go to another rack, which its brokers need not find out one by one. */
+  readonly #rackPositions = new Map<Broker, Map<string, number>>();
 
   constructor({ brokers }: Layout, { keepsPlaces }: Scope, tally: Tally) {
     this.#tally = tally;
@@ -104,13 +106,19 @@ class Offers {
 
   next(from: Broker, to: Broker): PlacedPartition | undefined {
     const held = this.#held[from.index]!;
-    if (!this.#sorted.has(from)) {
+    let racks = this.#rackPositions.get(from);
+    if (racks === undefined) {
       const leads = ({ replicas }: PlacedPartition) => Number(replicas[0] === from);
       held.sort((one, other) => costOf(one, from) - costOf(other, from) || leads(one) - leads(other));
-      this.#sorted.add(from);
+      racks = new Map();
+      this.#rackPositions.set(from, racks);
     }
+    const inRack = { machine: '', rack: to.rack };
+    let first = racks.get(to.rack) ?? 0;
+    while (first < held.length && crowdingChange(held[first]!.replicas, from, inRack) > 0) first++;
+    racks.set(to.rack, first);
     const pair = from.index * this.#held.length + to.index;
-    let position = this.#positions.get(pair) ?? 0;
+    let position = Math.max(first, this.#positions.get(pair) ?? 0);
     while (position < held.length && !this.#mayMove(held[position]!, from, to)) position++;
     this.#positions.set(pair, position);
     return held[position];

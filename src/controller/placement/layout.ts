@@ -93,6 +93,7 @@ export class Layout {
   changeCount = 0;
   readonly #byId: ReadonlyMap<number, Broker>;
   readonly #topics = new Map<string, PlacedTopic>();
+  readonly #changedTopics = new Set<PlacedTopic>();
 
   /**
    * @param brokers all that have a replica of a partition which will be added
@@ -109,8 +110,11 @@ export class Layout {
     this.#byId = new Map(this.brokers.map(broker => [broker.id, broker]));
   }
 
-  get topics(): Iterable<PlacedTopic> {
-    return this.#topics.values();
+  /** The topics that were added or changed since the last call. */
+  takeChangedTopics(): PlacedTopic[] {
+    const topics = [...this.#changedTopics];
+    this.#changedTopics.clear();
+    return topics;
   }
 
   broker(id: number): Broker {
@@ -123,6 +127,7 @@ export class Layout {
       const { length } = this.brokers;
       topic = { partitions: [], replicas: new Int32Array(length), leaders: new Int32Array(length) };
       this.#topics.set(facts.topic, topic);
+      this.#changedTopics.add(topic);
     }
     const before = facts.replicas.map(id => this.broker(id));
     const { sizeBytes = 0, traffic = 0 } = facts;
@@ -167,6 +172,7 @@ export class Layout {
     if (known === undefined || REASON_ORDER.indexOf(reason) < REASON_ORDER.indexOf(known))
       partition.reason = reason;
     this.changeCount++;
+    this.#changedTopics.add(partition.topic);
   }
 
   /** The changes: first those that copy nothing, then by their goals, and small copies before large ones. */

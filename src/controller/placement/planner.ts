@@ -82,8 +82,9 @@ export function* planSteps(request: PlanRequest): Steps<Plan> {
       yield* relieveDisks(layout);
     }
     if (receivers.length === 0) continue;
-    yield* evenReplicas(layout, scope);
-    yield* evenLeaders(layout, scope);
+    const topics = layout.takeChangedTopics();
+    yield* evenReplicas(layout, scope, topics);
+    yield* evenLeaders(layout, scope, topics);
     if (upTo === 'load' && count === layout.changeCount) yield* evenLoad(layout);
   }
   const cramped = layout.brokers.filter(({ disks }) => disks.hasRefused).map(({ id }) => id);
