@@ -49,6 +49,11 @@ export const SCRIPTS: Readonly<Record<string, Script>> = {
         summary: 'restarts, deploys and old logs, with eight clients as tutorials show them',
         hasHelp: true,
       },
+      growth: {
+        file: 'chaos/growth.ts',
+        summary: 'three brokers grow to six, and shrink',
+        buildsFirst: true,
+      },
       'power-cut': {
         file: 'chaos/power_cut.ts',
         summary: 'a power cut of ext4 on a loop device',

@@ -16,6 +16,7 @@ const STEPS: readonly Step[] = [
   npm('bad-days', 'chaos -- bad-days'),
   npm('ordinary-days', 'chaos -- ordinary-days --seeds 1..100'),
   npm('network', 'chaos -- network --require-all'),
+  npm('growth', 'chaos -- growth'),
   npm('power-cut', 'chaos -- power-cut'),
   npm('upgrade-first', 'chaos -- upgrade --from first --require-all'),
   npm('upgrade-second', 'chaos -- upgrade --from second --require-all'),

@@ -30,7 +30,7 @@ import { isOptional, type MoveReason } from '../../model/move_reason.ts';
  *    is empty, one of the ELR; the last known leader; in an unclean election, any available replica. The last two may
  *    lack records, so they recover first. A leader from outside the ISR becomes the only in-sync replica. If one is
  *    enough for min.insync.replicas, the ELR is cleared. Within the ISR or ELR, only the least impaired replicas count.
- *    When a move ends that the planner has made to improve the layout, the first replica is tried before the current leader.
+ *    When a move that improves the layout begins or ends, the first replica is tried before the current leader.
  * 4. Begin a new leader epoch if the leader changes or a replica leaves the assignment.
  *
  * The last known leader is elected only if it is the only replica, or can't report its log. Otherwise the logs are compared
@@ -110,11 +110,13 @@ export function partitionChange(input: PartitionChangeInput): MetadataRecord | u
   const { replicas, removing, adding, isr } = targets(input);
   let targetIsr = isr;
   let elr = eligibleReplicas(input, { isr: targetIsr, replicas });
-  const endsPlannedMove = adding.length === 0 && isOptional(input.target.moveReason ?? partition.moveReason);
+  const isPlanned = isOptional(
+    input.target.moveReason ?? (adding.length === 0 ? partition.moveReason : undefined),
+  );
   const elected = elect(
     input,
     { isr: targetIsr, elr, replicas },
-    input.election === 'preferred' || endsPlannedMove,
+    input.election === 'preferred' || isPlanned,
   );
   if (elected.leader !== partition.leader) {
     change.leader = elected.leader;
