@@ -1,4 +1,5 @@
 import { planRebalance, type RebalancedBroker, type RebalancePlan } from '../../admin/plan_rebalance.ts';
+import { remarksOn } from '../../admin/rebalance_remarks.ts';
 import { listReassignments } from '../../client/admin/reassignments.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
 import type { BrokerLoad } from '../../controller/placement/planner.ts';
@@ -20,14 +21,6 @@ interface Options {
   readonly cancel?: boolean;
   readonly execute?: boolean;
 }
-
-const HINDRANCES: Readonly<Record<NonNullable<RebalancedBroker['hindrance']>, string>> = {
-  down: 'is down',
-  cordoned: 'has only cordoned log directories',
-  demoted: 'is demoted',
-  drained: 'was drained: name it in --include to fill it again',
-  silent: 'has not reported its disks, which needs the permission DESCRIBE on the cluster',
-};
 
 export const clusterRebalance: Action<[], Options> = async (context, _args, options) => {
   const { cancel = false, execute = false, include, sample } = options;
@@ -97,21 +90,4 @@ async function show(context: CommandContext, plan: RebalancePlan, isDone: boolea
   const { belowMinIsr, unsettled } = plan;
   const result = { version: 1, isDone, brokers, partitions: moves, copiedBytes, unsettled, belowMinIsr };
   await context.output.show(result, ofBrokers, ofMoves, ...notes.map(text));
-}
-
-/** Sentences about the brokers and partitions that the plan has to leave out. */
-function remarksOn({ belowMinIsr, brokers, unsettled }: RebalancePlan): string[] {
-  const remarks = brokers.flatMap(({ hindrance, id, isCramped }) => {
-    if (hindrance !== null) return `Broker ${id} gets nothing, because it ${HINDRANCES[hindrance]}.`;
-    return isCramped ? `Broker ${id} has no room for some copies (self.healing.max.disk.usage).` : [];
-  });
-  if (unsettled > 0)
-    remarks.push(
-      `${counted(unsettled, 'partition')} cannot move now: replicas are out of sync, moving or of unknown size.`,
-    );
-  if (belowMinIsr > 0)
-    remarks.push(
-      `${counted(belowMinIsr, 'partition')} with fewer replicas than min.insync.replicas cannot move, since writes would fail meanwhile. Lower that setting for the topic first.`,
-    );
-  return remarks;
 }
