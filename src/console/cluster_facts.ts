@@ -7,6 +7,8 @@ import { Failure, failed } from '../model/failure.ts';
 import { asPartitionIndex, type NodeId } from '../model/ids.ts';
 import { ClusterOffsets } from '../monitor/cluster_offsets.ts';
 import { ClusterPoll } from '../monitor/cluster_poll.ts';
+import type { LogDir } from './api/cluster.ts';
+import { logDirViews } from './cluster_views.ts';
 import type { ConsoleNode } from './console_node.ts';
 import { Refreshed } from './refreshed.ts';
 
@@ -18,6 +20,8 @@ export interface StoredSizes {
   readonly replicas: ReadonlyMap<string, ReadonlyMap<NodeId, bigint>>;
   /** Bytes in tiered storage, by topic and partition. */
   readonly remote: ReadonlyMap<string, ReadonlyMap<number, bigint>>;
+  /** The log directories of the brokers that have answered. */
+  readonly directories: ReadonlyMap<NodeId, readonly LogDir[]>;
 }
 
 const SIZES_AGE = { freshMs: 5_000, usableMs: 60_000 };
@@ -52,9 +56,11 @@ export class ClusterFacts {
     const topics = new Map<string, bigint>();
     const replicas = new Map<string, Map<NodeId, bigint>>();
     const remote = new Map<string, Map<number, bigint>>();
+    const directories = new Map<NodeId, readonly LogDir[]>();
     for (const { dirs, id } of answers) {
       // If a broker does not answer, its replicas are missing from the sums.
       if (failed(dirs)) continue;
+      directories.set(id, logDirViews(dirs));
       for (const { name, partitions } of dirs.flatMap(dir => dir.topics)) {
         for (const { isFutureKey, partitionIndex, partitionSize, remoteSize } of partitions) {
           if (isFutureKey) continue;
@@ -67,7 +73,7 @@ export class ClusterFacts {
         }
       }
     }
-    return { topics, replicas, remote };
+    return { topics, replicas, remote, directories };
   }
 
   async #askGroups(): Promise<ClusterOffsets | Failure> {

@@ -1,9 +1,12 @@
+import type { LogDirs } from '../client/admin/cluster.ts';
+import { BROKER_SHARES } from '../metadata/broker_shares.ts';
 import type { BrokerRegistration } from '../metadata/image/broker_registration.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
-import type { NodeId } from '../model/ids.ts';
+import { ERROR_NAMES, Errors } from '../model/error_codes.ts';
+import { asNodeId, type NodeId } from '../model/ids.ts';
 import { VERSION } from '../model/version.ts';
 import { clusterTally } from '../monitor/cluster_tally.ts';
-import type { Broker, Cluster, QuorumReplica } from './api/cluster.ts';
+import type { Broker, BrokerDetails, Cluster, LogDir, QuorumReplica } from './api/cluster.ts';
 import type { ConsoleNode } from './console_node.ts';
 
 /** Partitions by broker. */
@@ -94,6 +97,32 @@ export function brokerViews(node: ConsoleNode, addresses: HttpAddresses): Broker
     };
   };
   return [...image.cluster.brokers.values()].sort((left, right) => left.id - right.id).map(view);
+}
+
+export function brokerDetails(
+  node: ConsoleNode,
+  broker: Broker,
+  logDirs: readonly LogDir[] | undefined,
+): BrokerDetails {
+  return {
+    ...broker,
+    logDirs: broker.isFenced ? null : (logDirs ?? null),
+    share: BROKER_SHARES.read(node.image.configs).get(asNodeId(broker.id)) ?? null,
+  };
+}
+
+export function logDirViews(dirs: LogDirs): LogDir[] {
+  return dirs.map(({ errorCode, logDir, topics, totalBytes, usableBytes }) => {
+    const partitions = topics.flatMap(topic => topic.partitions);
+    return {
+      path: logDir,
+      error: errorCode === Errors.NONE ? null : (ERROR_NAMES.get(errorCode) ?? String(errorCode)),
+      partitions: partitions.length,
+      sizeBytes: String(partitions.reduce((sum, { partitionSize }) => sum + partitionSize, 0n)),
+      totalBytes: totalBytes < 0n ? null : String(totalBytes),
+      usableBytes: usableBytes < 0n ? null : String(usableBytes),
+    };
+  });
 }
 
 interface ReplicaState {

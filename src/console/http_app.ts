@@ -9,6 +9,7 @@ import { Refusal } from './refusal.ts';
 import { accessRoutes } from './routes/access.ts';
 import { alertRoutes } from './routes/alerts.ts';
 import { backupRoutes } from './routes/backup.ts';
+import { balanceRoutes } from './routes/balance.ts';
 import { clusterRoutes } from './routes/cluster.ts';
 import { eventRoutes } from './routes/events.ts';
 import { groupRoutes } from './routes/groups.ts';
@@ -64,6 +65,7 @@ const ROUTES = [
   trashRoutes,
   backupRoutes,
   moveRoutes,
+  balanceRoutes,
   messageRoutes,
   groupRoutes,
   transactionRoutes,

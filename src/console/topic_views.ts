@@ -14,6 +14,7 @@ import { isHalfRestored, mirrorIn } from '../settings/import_status.ts';
 import type { Partition, Topic, TopicDetails, TopicRates } from './api/topics.ts';
 import type { StoredSizes } from './cluster_facts.ts';
 import type { ConsoleNode } from './console_node.ts';
+import { copiedBytesOf } from './move_views.ts';
 
 /** Data about topics that the metadata does not contain. */
 export interface TopicFacts {
@@ -94,7 +95,6 @@ function partitionView(topic: TopicImage, index: number, facts: TopicDetailFacts
   const held = sizes?.replicas.get(key);
   const size = held?.get(partition.leader);
   const remote = sizes?.remote.get(topic.name)?.get(index);
-  const copied = partition.addingReplicas.reduce((sum, id) => sum + (held?.get(id) ?? 0n), 0n);
   const hasFirst = first !== undefined && !failed(first) && first.offset >= 0n;
   const minIsr = minInsyncReplicas(image, topic.name, parts.node.current.minInsyncReplicas);
   const { isOffline, isUnderMinIsr, isUnderReplicated } = partitionHealth(partition, minIsr);
@@ -108,7 +108,7 @@ function partitionView(topic: TopicImage, index: number, facts: TopicDetailFacts
     offlineReplicas: offlineReplicas(image, partition, node.listenerName),
     addingReplicas: partition.addingReplicas,
     removingReplicas: partition.removingReplicas,
-    copiedBytes: held === undefined ? null : String(copied),
+    copiedBytes: copiedBytesOf(partition, held),
     isOffline,
     isUnderReplicated,
     isUnderMinIsr,

@@ -159,6 +159,7 @@ describe('logins and roles', () => {
       'POST /api/v1/groups/:id/reset',
       'POST /api/v1/login',
       'POST /api/v1/logout',
+      'POST /api/v1/rebalance/preview',
       'POST /api/v1/topics/:name/configs/preview',
       'POST /api/v1/topics/:name/export',
       'POST /api/v1/topics/:name/messages',

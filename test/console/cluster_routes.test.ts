@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { ClusterClient } from '../../src/client/cluster_client.ts';
 import type { BrokerDetails, Cluster, Quorum, ReplicaMap } from '../../src/console/api/cluster.ts';
 import type { Configs, Page } from '../../src/console/api/common.ts';
 import type { Snapshot, TopicChanges } from '../../src/console/api/events.ts';
+import type { RebalancePreview } from '../../src/console/api/moves.ts';
 import type { SettingsTable } from '../../src/console/api/settings.ts';
 import type { CreatedTopic, Topic, TopicDetails, TrimResult } from '../../src/console/api/topics.ts';
 import { VERSION } from '../../src/model/version.ts';
@@ -59,6 +61,18 @@ describe('the routes for clusters, brokers and topics', () => {
       error: `There is no broker 77. Brokers in the cluster: ${nodeId}`,
       code: 'BROKER_ID_NOT_REGISTERED',
     });
+  });
+
+  test('concurrent requests for a plan share one planning', async context => {
+    const reads = context.mock.method(ClusterClient.prototype, 'refreshAllTopics');
+    const answers = await Promise.all(
+      [1, 2, 3].map(() => node.send('POST', '/api/v1/rebalance/preview', {})),
+    );
+    for (const answer of answers) {
+      const { brokers, total } = (await answer.json()) as RebalancePreview;
+      assert.deepEqual([total, brokers[0]?.after.replicas, brokers[0]?.after.bytesPerSecond], [0, 6, null]);
+    }
+    assert.equal(reads.mock.callCount(), 1);
   });
 
   test('the replica map in pages', async () => {

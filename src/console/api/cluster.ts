@@ -133,6 +133,13 @@ export interface QuorumReplica {
 export interface BrokerDetails extends Broker {
   /** Null if the broker is fenced or did not answer. */
   readonly logDirs: readonly LogDir[] | null;
+  /** `owed`: it waits for its share of the replicas. `drained`: an operator has moved all its replicas away. */
+  readonly share: 'owed' | 'drained' | null;
+}
+
+/** `GET /api/v1/brokers`: all brokers by rising ids. Their log directories are those of a few seconds ago. */
+export interface Brokers {
+  readonly brokers: readonly BrokerDetails[];
 }
 
 export interface LogDir {

@@ -1,3 +1,4 @@
+import type { MoveReason } from '../../model/move_reason.ts';
 import type { Int64, Outcome } from './common.ts';
 
 /**
@@ -30,6 +31,60 @@ export interface PartitionMove {
   /** Bytes that the new replicas have to copy; null if they are unknown. */
   readonly bytes: Int64 | null;
   readonly error: string | null;
+}
+
+/** A change of a partition's replicas, or only of their order. */
+export interface ReplicaChange {
+  readonly topic: string;
+  readonly partition: number;
+  readonly before: readonly number[];
+  /** The preferred leader first. */
+  readonly replicas: readonly number[];
+  /** Null for an operator's own reassignment. */
+  readonly reason: MoveReason | null;
+  /** Bytes that the new replicas have to copy in all; null if they are unknown. */
+  readonly bytes: Int64 | null;
+}
+
+/**
+ * `GET /api/v1/moves?offset=&limit=&order=&filter=` → Page: the running moves of the topics that the visitor may
+ * describe, by topic and partition. `before` has rising ids, since the metadata does not keep the former order.
+ */
+export interface RunningMove extends ReplicaChange {
+  /** The part of `bytes` that the new replicas have; null if it is unknown. */
+  readonly copiedBytes: Int64 | null;
+}
+
+/**
+ * `POST /api/v1/rebalance/preview`: the plan of `odradek cluster rebalance`. It changes nothing, and takes about five
+ * seconds, in which traffic is measured. Requests during that time get the same plan.
+ */
+export interface RebalancePreview {
+  readonly brokers: readonly PlannedBroker[];
+  /** The first 20,000 moves of topics that the visitor may describe, in the order in which they would start. */
+  readonly moves: readonly ReplicaChange[];
+  /** The number of all moves, also of those that are not listed. */
+  readonly total: number;
+  /** Bytes that all moves copy. */
+  readonly bytes: Int64;
+  /** Sentences about the brokers and partitions that the plan has to leave out. */
+  readonly remarks: readonly string[];
+}
+
+export interface PlannedBroker {
+  readonly id: number;
+  readonly rack: string | null;
+  readonly before: PlannedLoad;
+  readonly after: PlannedLoad;
+}
+
+export interface PlannedLoad {
+  readonly replicas: number;
+  /** Partitions that prefer the broker as their leader. */
+  readonly leaders: number;
+  readonly sizeBytes: Int64;
+  /** To and from clients. Null in a cluster of one broker, where it is not measured. */
+  readonly bytesPerSecond: number | null;
 }
 
 /**

@@ -1,10 +1,9 @@
 import { Hono } from 'hono';
 import { describeLogDirs, describeQuorum } from '../../client/admin/cluster.ts';
-import { ERROR_NAMES, Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { asNodeId } from '../../model/ids.ts';
-import type { BrokerDetails, LogDir, Quorum, ReplicaMap, ReplicaMapRow } from '../api/cluster.ts';
-import { brokerViews, clusterView, quorumReplica } from '../cluster_views.ts';
+import type { BrokerDetails, Brokers, Quorum, ReplicaMap, ReplicaMapRow } from '../api/cluster.ts';
+import { brokerDetails, brokerViews, clusterView, logDirViews, quorumReplica } from '../cluster_views.ts';
 import type { ConsoleServices } from '../console_services.ts';
 import { needs } from '../needs.ts';
 import { orRefuse, Refusal } from '../refusal.ts';
@@ -14,12 +13,15 @@ import { hasRight } from '../visitor.ts';
 const MAX_MAP_ROWS = 10_000;
 
 /** `/api/v1/cluster`, `quorum`, `brokers` and `replica-map`. */
-export function clusterRoutes({ node, peers }: ConsoleServices): Hono {
+export function clusterRoutes({ facts, node, peers }: ConsoleServices): Hono {
   return new Hono()
     .get('/api/v1/cluster', needs('viewer', 'login'), context =>
       context.json(clusterView(node, peers.addresses())),
     )
     .get('/api/v1/quorum', needs('viewer', 'DESCRIBE Cluster'), async context => context.json(await quorum()))
+    .get('/api/v1/brokers', needs('viewer', 'DESCRIBE Cluster'), async context =>
+      context.json(await brokers()),
+    )
     .get('/api/v1/brokers/:id{[0-9]+}', needs('viewer', 'DESCRIBE Cluster'), async context =>
       context.json(await broker(Number(context.req.param('id')))),
     )
@@ -65,19 +67,13 @@ export function clusterRoutes({ node, peers }: ConsoleServices): Hono {
       );
     }
     const dirs = view.isFenced ? undefined : await describeLogDirs(node.client, asNodeId(id));
-    if (dirs === undefined || failed(dirs)) return { ...view, logDirs: null };
-    const logDirs = dirs.map(({ errorCode, logDir, topics, totalBytes, usableBytes }): LogDir => {
-      const partitions = topics.flatMap(topic => topic.partitions);
-      return {
-        path: logDir,
-        error: errorCode === Errors.NONE ? null : (ERROR_NAMES.get(errorCode) ?? String(errorCode)),
-        partitions: partitions.length,
-        sizeBytes: String(partitions.reduce((sum, { partitionSize }) => sum + partitionSize, 0n)),
-        totalBytes: totalBytes < 0n ? null : String(totalBytes),
-        usableBytes: usableBytes < 0n ? null : String(usableBytes),
-      };
-    });
-    return { ...view, logDirs };
+    return brokerDetails(node, view, dirs === undefined || failed(dirs) ? undefined : logDirViews(dirs));
+  }
+
+  async function brokers(): Promise<Brokers> {
+    const { directories } = orRefuse(await facts.sizes.get());
+    const views = brokerViews(node, peers.addresses());
+    return { brokers: views.map(view => brokerDetails(node, view, directories.get(asNodeId(view.id)))) };
   }
 
   async function replicaMap(query: {

@@ -18,6 +18,7 @@ import type { SettingsTable } from '../../../../src/console/api/settings.ts';
 import type { Topic, TopicDetails } from '../../../../src/console/api/topics.ts';
 import type { Transaction, TransactionDetails } from '../../../../src/console/api/transactions.ts';
 import { backupAt } from './fixture_backup.ts';
+import { rebalancePlan, runningMoves } from './fixture_moves.ts';
 
 /** Noon of the first day that these data are of. */
 export const NOON_MS = Date.parse('2026-11-30T12:00:00Z');
@@ -82,6 +83,8 @@ export class FixtureData {
   ];
   alerts: readonly Alert[] = [];
   backup = backupAt(Date.now(), short => this.name(short));
+  moves = runningMoves(this.name('payments'));
+  plan = rebalancePlan(this.name('clicks'));
 
   constructor(size: FixtureSize = { topics: 12, partitionsPerTopic: 6, groups: 8 }) {
     this.size = size;
@@ -554,11 +557,12 @@ export class FixtureData {
     if (broker === undefined) return undefined;
     return {
       ...broker,
+      share: id === 3 ? 'owed' : null,
       logDirs: broker.isFenced
         ? null
         : [
             {
-              path: `/var/lib/odradek/broker-${id}`,
+              path: `/var/lib/odradek/${this.name(`broker-${id}`)}`,
               error: null,
               partitions: broker.replicas,
               sizeBytes: '48318382080',

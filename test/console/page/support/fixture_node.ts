@@ -151,7 +151,13 @@ export class FixtureNode {
       .delete('/brokers/:id', context => context.body(null, 204))
       .delete('/quorum/voters/:id', context => context.json({ voters: [1, 3] }))
       .post('/elect-leaders', context => context.json({ failed: 0, failures: [] }))
-      .get('/brokers/:id', context => found(context, data.brokerDetails(Number(context.req.param('id')))))
+      .get('/brokers', context =>
+        context.json({ brokers: data.brokers.map(({ id }) => data.brokerDetails(id)) }),
+      )
+      .get('/moves', context =>
+        context.json(pageOf(context, data.moves, each => `${each.topic}-${each.partition}`, {})),
+      )
+      .post('/rebalance/preview', context => context.json(data.plan))
       .get('/events', context =>
         streamSSE(context, async stream => {
           const write = (event: ClusterEvent) =>
