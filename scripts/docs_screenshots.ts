@@ -88,6 +88,7 @@ const PICTURES: readonly Picture[] = [
   },
   { name: 'transactions', place: '#/transactions' },
   { name: 'transaction', place: '#/transactions/billing-1' },
+  { name: 'brokers', place: '#/brokers' },
   { name: 'quorum', place: '#/quorum' },
   { name: 'backup', place: '#/backup' },
   { name: 'mirrors', place: '#/mirrors' },

@@ -4,6 +4,7 @@ import { Toasts } from './components/toasts.tsx';
 import { AccessPage } from './pages/access/access_page.tsx';
 import { AlertsPage } from './pages/alerts/alerts_page.tsx';
 import { BackupPage } from './pages/backup/backup_page.tsx';
+import { BrokersPage } from './pages/brokers/brokers_page.tsx';
 import { GroupPage } from './pages/groups/group_page.tsx';
 import { GroupsPage } from './pages/groups/groups_page.tsx';
 import { LoginPage } from './pages/login_page.tsx';
@@ -81,6 +82,7 @@ function pageFor({ path }: Route): ComponentChildren {
       return name === undefined ? <TransactionsPage /> : <TransactionPage key={name} id={name} />;
     if (place === 'schemas')
       return name === undefined ? <SubjectsPage /> : <SubjectPage key={name} name={name} />;
+    if (place === 'brokers' && name === undefined) return <BrokersPage />;
     if (place === 'backup' && name === undefined) return <BackupPage />;
     if (place === 'mirrors' && name === undefined) return <MirrorsPage />;
     if (place === 'quorum' && name === undefined) return <QuorumPage />;

@@ -58,6 +58,13 @@ const SIGHTS: readonly Sight[] = [
   { what: 'the preview of a reset', place: '#/groups/billing', has: 'New lag', act: press('Reset offsets') },
   { what: 'transactions', place: '#/transactions', has: 'billing-2' },
   { what: 'a transaction', place: '#/transactions/billing-1', has: 'orders-1' },
+  { what: 'brokers', place: '#/brokers', has: 'replicas share a rack' },
+  {
+    what: 'the plan of a rebalance',
+    place: '#/brokers',
+    has: 'evens out traffic',
+    act: press('Show the plan'),
+  },
   { what: 'the quorum', place: '#/quorum', has: 'High watermark' },
   { what: 'the backup', place: '#/backup', has: 'odradek backup restore' },
   {

@@ -157,7 +157,9 @@ describe('the console of a real cluster in a browser', { skip }, () => {
     for (const tab of ['firing', 'history', 'silences', 'rules', 'sinks'])
       await go(`#/alerts?tab=${tab}`, 'Alerts');
     await go('#/settings?broker=2', 'Settings');
-    await page.getByText(/ of .* free$/).waitFor();
+    await page.getByRole('grid', { name: /^Settings/ }).waitFor();
+    await go('#/brokers', 'Brokers');
+    await until(async () => (await page.getByText(/ of .* free$/).count()) === 3);
     browser.assertClean();
   });
 

@@ -53,6 +53,7 @@ describe('the console without a mouse', { skip: withoutBrowser }, () => {
     for (const [key, name] of [
       ['t', 'Topics'],
       ['g', 'Groups'],
+      ['r', 'Brokers'],
       ['q', 'Quorum'],
       ['b', 'Backup'],
       ['a', 'Alerts'],

@@ -293,14 +293,13 @@ describe("the console's pages", { skip: withoutBrowser }, () => {
     await button('Elect').click();
     await toast('The preferred replicas lead again.').waitFor();
     assert.deepEqual((await lastChange('elect-leaders')).body, { topic: 'orders' });
-    await page.goto(node.url);
+    await page.goto(`${node.url}#/brokers`);
     await button('Elect preferred leaders').click();
     await page.getByText('24 partitions are not led by the first of their replicas').waitFor();
     await button('Elect').click();
     await until(() => node.changes.length === 2);
     assert.deepEqual(node.changes[1]?.body, {});
-    await page.goto(`${node.url}#/settings?broker=2`);
-    await button('Unregister').click();
+    await button('Unregister broker 2').click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText('It still has 72 replicas').waitFor();
     await dialog.getByRole('button', { name: 'Unregister' }).click();
@@ -523,9 +522,8 @@ describe("the console's pages", { skip: withoutBrowser }, () => {
     assert.equal(await voters.locator('tbody tr').count(), 3);
   });
 
-  test('the settings of a broker have its log directories; read-only ones say how to change them', async () => {
+  test('read-only settings of a broker say how to change them', async () => {
     await open('#/settings?broker=1');
-    await page.getByText('45 GiB in 72 replicas; 120 GiB of 200 GiB free').waitFor();
     await page.getByText('node.id').click();
     await page.getByRole('dialog').getByText('change it in server.properties').waitFor();
   });

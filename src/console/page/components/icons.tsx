@@ -6,6 +6,7 @@ const PATHS = {
     'M9 11a3.5 3.5 0 1 0 0-7 3.5 3.5 0 0 0 0 7zM3 20c0-3.3 2.7-6 6-6s6 2.7 6 6M16 4.5a3.5 3.5 0 0 1 0 6M18 14.5c1.8.9 3 3 3 5.5',
   schemas: 'M9 4H7v6l-3 2 3 2v6h2M15 4h2v6l3 2-3 2v6h-2',
   transactions: 'M4 8h13M13 4l4 4-4 4M20 16H7M11 12l-4 4 4 4',
+  brokers: 'M4 4h16v7H4zM4 13h16v7H4zM7.5 7.5h1M7.5 16.5h1',
   quorum: 'M12 3v18M4.2 7.5l15.6 9M19.8 7.5l-15.6 9',
   backup: 'M3 4h18v5H3zM5 9v11h14V9M10 13h4',
   alerts: 'M6 16V11a6 6 0 1 1 12 0v5l1.5 2h-15zM10 21h4',

@@ -24,6 +24,7 @@ export const PLACES: readonly Place[] = [
   { key: 'groups', title: 'Groups', icon: 'groups', shortcut: 'g' },
   { key: 'transactions', title: 'Transactions', icon: 'transactions', shortcut: 'x' },
   { key: 'schemas', title: 'Schemas', icon: 'schemas', shortcut: 'h' },
+  { key: 'brokers', title: 'Brokers', icon: 'brokers', shortcut: 'r' },
   { key: 'quorum', title: 'Quorum', icon: 'quorum', shortcut: 'q' },
   { key: 'backup', title: 'Backup', icon: 'backup', shortcut: 'b' },
   { key: 'mirrors', title: 'Mirrors', icon: 'copy', shortcut: 'm' },

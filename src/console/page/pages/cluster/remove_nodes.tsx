@@ -19,7 +19,7 @@ export function UnregisterBroker({ broker }: { broker: BrokerFacts }) {
   };
   return (
     <ConfirmedAction
-      label="Unregister"
+      label={`Unregister broker ${id}`}
       needs="admin"
       title={`Unregister broker ${id}`}
       verb="Unregister"

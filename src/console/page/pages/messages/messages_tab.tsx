@@ -2,6 +2,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Message } from '../../../api/messages.ts';
 import type { TopicDetails } from '../../../api/topics.ts';
 import { Action, Button } from '../../components/button.tsx';
+import { ProgressBar } from '../../components/progress_bar.tsx';
 import { Card, Empty, Note } from '../../components/states.tsx';
 import { type Column, Table } from '../../components/table.tsx';
 import { counted, formatBytes, groupDigits } from '../../format/numbers.ts';
@@ -176,11 +177,7 @@ function Progress({ scanner }: { scanner: Scanner }) {
         {found} found, {groupDigits(String(scannedRecords))} read
         {remaining > 0 && <span class="muted">, {groupDigits(scan.remainingRecords)} remaining</span>}
       </span>
-      {state === 'scanning' && (
-        <span class="progress" style={{ width: '160px' }}>
-          <i style={{ width: `${Math.round(part * 100)}%` }} />
-        </span>
-      )}
+      {state === 'scanning' && <ProgressBar done={part} total={1} width="160px" />}
     </span>
   );
 }

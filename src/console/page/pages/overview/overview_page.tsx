@@ -16,9 +16,7 @@ import { preferences } from '../../state/preferences.ts';
 import { type Resource, useResource } from '../../state/resource.ts';
 import { linkTo } from '../../state/route.ts';
 import { useStore } from '../../state/store.ts';
-import { ElectLeaders } from '../cluster/elect_leaders.tsx';
 import { BackupCard } from './backup_card.tsx';
-import { BrokersTable } from './brokers_table.tsx';
 import { Reasons } from './reasons.tsx';
 import { ReplicaMapView } from './replica_map.tsx';
 
@@ -56,9 +54,6 @@ export function OverviewPage() {
               <Feed feed={state.feed} />
             </div>
             <Traffic history={history.data} />
-            <Card title="Brokers" isFlush actions={<ElectLeaders count={data.counts.offPreferred} />}>
-              <BrokersTable brokers={data.brokers} />
-            </Card>
             <BackupCard />
           </div>
         )}
@@ -121,11 +116,13 @@ function Glance({ cluster }: { cluster: Cluster }) {
         </div>
         <dl class="figures">
           <Figure name="Brokers alive">
-            {counts.activeBrokers}{' '}
-            <small>
-              of {brokers.length}
-              {unknown > 0 && `, ${unknown} unknown`}
-            </small>
+            <a href={linkTo(['brokers'])}>
+              {counts.activeBrokers}{' '}
+              <small>
+                of {brokers.length}
+                {unknown > 0 && `, ${unknown} unknown`}
+              </small>
+            </a>
           </Figure>
           <Figure name="Quorum leader">
             {controller === null ? (

@@ -3,6 +3,7 @@ import type { Outcomes } from '../../../api/common.ts';
 import type { Partition, TopicDetails } from '../../../api/topics.ts';
 import { Action } from '../../components/button.tsx';
 import { ConfirmedAction } from '../../components/confirmed_action.tsx';
+import { ProgressBar } from '../../components/progress_bar.tsx';
 import { Card } from '../../components/states.tsx';
 import { counted, formatBytes } from '../../format/numbers.ts';
 import { send } from '../../state/api_client.ts';
@@ -61,9 +62,7 @@ export function MoveProgress({ topic, onDone }: TopicMovesProps) {
       }
     >
       <div class="row" role="status">
-        <span class="progress" style={{ width: '160px' }}>
-          <i style={{ width: `${total === 0 ? 0 : Math.min(100, Math.floor((100 * copied) / total))}%` }} />
-        </span>
+        <ProgressBar done={copied} total={total} width="160px" />
         <span>
           {formatBytes(copied)} of {formatBytes(total)} copied
         </span>
