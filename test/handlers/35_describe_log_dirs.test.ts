@@ -41,7 +41,14 @@ test('DescribeLogDirs lists log directories with their logs and free space', asy
     {
       name: 'second',
       partitions: [
-        { partitionIndex: 1, partitionSize: 0n, offsetLag: 0n, isFutureKey: false, remoteSize: 0n },
+        {
+          partitionIndex: 1,
+          partitionSize: 0n,
+          offsetLag: 0n,
+          isFutureKey: false,
+          remoteSize: 0n,
+          servedBytes: 0n,
+        },
       ],
     },
   ]);

@@ -20,6 +20,7 @@ test('the keys are those that earlier releases wrote, and all hidden settings of
     'replication.throttled.before',
     'schema.registry.ids',
     'security.history',
+    'self.healing.shares',
     'topic.defaults.by.size',
     'trash.entry',
   ];
