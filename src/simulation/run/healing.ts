@@ -1,4 +1,5 @@
 import { impairmentsIn } from '../../metadata/impairments.ts';
+import { asNodeId } from '../../model/ids.ts';
 import { shuffled } from '../../model/shuffled.ts';
 import type { FaultInjector } from '../faults/fault_injector.ts';
 import { findAwaited, hasUnknownDisk } from '../faults/last_copy.ts';
@@ -65,7 +66,9 @@ export async function healCore({
     faults.heal(core);
     await demand(world, what, CORE_LIVENESS_MS, works);
   }
-  const dead = world.brokers.filter(node => !core.includes(node));
+  const isKnown = ({ id, isNewcomer }: WorldNode) =>
+    !isNewcomer || world.image!.cluster.brokers.has(asNodeId(id));
+  const dead = world.brokers.filter(node => !core.includes(node) && isKnown(node));
   if (dead.length > 0) await demandReports(world, core, showsDeadBrokers(dead, hasQuickAlerts));
 }
 

@@ -61,7 +61,6 @@ export class World {
   readonly random: SeededRandom;
   readonly network: SimulatedNetwork;
   readonly store: SimulatedStore;
-  readonly nodes: readonly WorldNode[];
   /** Learns from the clients of this cluster what they want deleted. */
   readonly starts: RightfulStarts = new RightfulStarts(this);
   /** The first violation of an invariant. It ends the run. */
@@ -69,6 +68,10 @@ export class World {
   /** By node: settings from its last rolling restart. */
   readonly #extraProperties = new Map<number, readonly string[]>();
   readonly #options: WorldOptions;
+  readonly #watcher: WorldWatcher;
+  /** The names of the nodes begin with this. */
+  readonly #name: string;
+  readonly #nodes: WorldNode[] = [];
   /** The world that keeps the violation for all sites. */
   readonly #first: World;
 
@@ -82,6 +85,8 @@ export class World {
     this.coverage = site?.first.coverage ?? new Coverage();
     this.trace = site?.first.trace ?? new WorldTrace(this.time, what => this.coverage.saw(what));
     this.#options = options;
+    this.#watcher = watcher;
+    this.#name = site?.name ?? 'node';
     this.#first = site?.first ?? this;
     this.random = site?.first.random.fork() ?? new SeededRandom(options.seed);
     this.store = new SimulatedStore(new SimulatedClock(this.time), new SeededRandom(options.seed));
@@ -96,25 +101,35 @@ export class World {
     this.time.onEvent = sequence => this.trace.event(sequence);
     this.network.onSend = (_from, _to, bytes) => this.trace.sent(bytes);
     const count = options.combined + options.controllers + options.brokers;
-    this.nodes = Array.from({ length: count }, (_, index) => {
-      const id = index + 1;
-      return new WorldNode({
-        id,
-        name: `${site?.name ?? 'node'}-${id}`,
-        network: this.network,
-        store: this.store,
-        random: this.random.fork(),
-        trace: this.trace,
-        properties: () => this.propertiesOf(id),
-        diskSyncMs: options.diskSyncMs,
-        diskReadMs: options.diskReadMs,
-        parallelSyncs: options.parallelSyncs,
-        diskCapacityBytes: options.diskCapacityBytes,
-        watch: (node, process) => watcher.processOpened(node, process),
-        ended: (node, failure) => watcher.processEnded(node, failure),
-        broken: (node, error) => this.fail(`${node.name} threw`, error),
-      });
+    while (this.#nodes.length < count) this.addNode();
+  }
+
+  get nodes(): readonly WorldNode[] {
+    return this.#nodes;
+  }
+
+  /** Adds a node that is not started yet. Those beyond the options are only brokers. */
+  addNode(): WorldNode {
+    const options = this.#options;
+    const id = this.#nodes.length + 1;
+    const node = new WorldNode({
+      id,
+      name: `${this.#name}-${id}`,
+      network: this.network,
+      store: this.store,
+      random: this.random.fork(),
+      trace: this.trace,
+      properties: () => this.propertiesOf(id),
+      diskSyncMs: options.diskSyncMs,
+      diskReadMs: options.diskReadMs,
+      parallelSyncs: options.parallelSyncs,
+      diskCapacityBytes: options.diskCapacityBytes,
+      watch: (node, process) => this.#watcher.processOpened(node, process),
+      ended: (node, failure) => this.#watcher.processEnded(node, failure),
+      broken: (node, error) => this.fail(`${node.name} threw`, error),
     });
+    this.#nodes.push(node);
+    return node;
   }
 
   /** Adds a cluster whose nodes must not end by themselves. It is like this one, except for `changes`. */
@@ -183,7 +198,7 @@ export class World {
 
   /** The lines of a node's server.properties. */
   propertiesOf(id: number): readonly string[] {
-    const { name } = this.node(id);
+    const { name, rack } = this.node(id);
     const { machines, properties, controllerProperties = properties } = this.#options;
     const voters = this.nodes
       .filter(node => this.isController(node.id))
@@ -206,6 +221,7 @@ export class World {
       `log.dirs=/data${this.hasSecondDirectory(id) ? `,${SECOND_DIRECTORY}` : ''}`,
       'auto.create.topics.enable=false',
       ...(machines === undefined ? [] : [`broker.machine=machine-${id % machines}`]),
+      ...(rack === undefined ? [] : [`broker.rack=${rack}`]),
       ...(this.isBroker(id) ? properties : controllerProperties),
       ...(this.#extraProperties.get(id) ?? []),
     ];

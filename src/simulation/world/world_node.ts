@@ -56,6 +56,10 @@ export class WorldNode {
   directoryId: Uuid | undefined;
   /** The ids of all log directories that the last process could open. */
   directoryIds: readonly Uuid[] = [];
+  /** The value of `broker.rack` from the next start on. */
+  rack: string | undefined;
+  /** Whether the node was added to the running cluster, which may not have heard of it yet. */
+  isNewcomer = false;
   /** Whether the machine stays down, whoever tries to start it. */
   isLost = false;
   /** The end of the last fault for which the node may have erased its trash, or lost sight of it. */
