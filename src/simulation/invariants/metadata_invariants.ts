@@ -1,7 +1,8 @@
 import type { MetadataDelta, PartitionChange } from '../../metadata/image/metadata_delta.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
-import { NO_NODE } from '../../model/ids.ts';
+import { NO_NODE, type NodeId } from '../../model/ids.ts';
 import { countMachines, machineOfId } from '../../model/machines.ts';
+import { isOptional } from '../../model/move_reason.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import type { BrokerProcess } from '../broker_process.ts';
 import type { World } from '../world/world.ts';
@@ -46,6 +47,7 @@ export class MetadataInvariants {
       this.#lastOffset = image.lastOffset;
       this.#noteChanges(delta, image);
       this.#checkMachines(delta, image);
+      this.#checkMoves(delta, image);
     }
     for (const change of delta.partitions()) {
       const problem = this.#problem(change, image);
@@ -89,6 +91,24 @@ export class MetadataInvariants {
       const used = new Set(after.replicas.map(id => machineOfId(id, brokers))).size;
       if (used >= Math.min(after.replicas.length, all)) continue;
       this.#fail(`new replicas of ${topicName}-${index} share a machine: ${after.replicas.join(', ')}`);
+    }
+  }
+
+  /** No move that the controller could do without leaves a partition on fewer machines or racks. */
+  #checkMoves(delta: MetadataDelta, { cluster: { brokers } }: MetadataImage): void {
+    const places = {
+      machines: (id: NodeId) => machineOfId(id, brokers),
+      racks: (id: NodeId) => brokers.get(id)?.rack ?? machineOfId(id, brokers),
+    };
+    for (const { after, before, index, topicName } of delta.partitions()) {
+      if (before?.isReassigning !== false || !after?.isReassigning || !isOptional(after.moveReason)) continue;
+      for (const [kind, placeOf] of Object.entries(places)) {
+        const count = (replicas: readonly NodeId[]) => new Set(replicas.map(placeOf)).size;
+        if (count(after.targetReplicas) >= count(before.replicas)) continue;
+        this.#fail(
+          `${topicName}-${index} moves to fewer ${kind}: from ${before.replicas} to ${after.targetReplicas}`,
+        );
+      }
     }
   }
 

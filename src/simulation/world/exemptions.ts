@@ -56,6 +56,11 @@ const EXEMPTIONS = {
   disaster:
     'an operator stops all nodes to recover from a lost majority, and the lost ones may run on by themselves',
 
+  // Placement.
+  'drained broker': 'a broker from which an operator has moved all replicas gets none until it restarts',
+  'too few replicas to move':
+    'a partition with fewer replicas than min.insync.replicas would refuse writes during a move',
+
   // Reports.
   'lost metadata':
     'a cluster that is recovered without metadata does not know of partitions above the highest one that survives',
