@@ -89,6 +89,8 @@ const SHAPES: readonly Shape[] = [
 /** The parts of all scenarios, and of all kinds of faults, that a run has on average. */
 const SCENARIO_SHARES = [0.05, 0.1, 0.15, 0.2, 0.3, 0.6];
 const FAULT_SHARES = [0.15, 0.3, 0.6, 1];
+/** The part of the clusters that get racks, among those that can have them. */
+const RACKS_SHARE = 0.3;
 
 export function drawPlan(profile: Profile, seeded: SeededRandom): Plan {
   // Each choice has its own numbers, so that a profile which narrows one leaves the others as they are.
@@ -103,7 +105,7 @@ export function drawPlan(profile: Profile, seeded: SeededRandom): Plan {
   const loads = [LIGHT_LOAD, ...chosen.map(({ load }) => ({ ...LIGHT_LOAD, ...load }))];
   const isShared = countBrokers(shape) === 6 && !scenarios.includes('anytime');
   const forbidden = chosen.flatMap(({ forbids }) => forbids ?? []);
-  return {
+  const plan: Plan = {
     shape,
     machines: pick(profile.machines ?? [isShared ? 3 : 0]),
     directories: pick(profile.directories ?? [1, 1, 2]),
@@ -126,6 +128,13 @@ export function drawPlan(profile: Profile, seeded: SeededRandom): Plan {
       ...profile.load,
     },
   };
+  // Drawn last, so that all other choices are the same with and without racks. The scenario adds brokers, so a
+  // profile with its own shapes does not get it.
+  const hasRacks =
+    profile.scenarios === undefined && profile.shapes === undefined && seeded.fork().chance(RACKS_SHARE);
+  return hasRacks && mayJoin('racks', scenarios, shape)
+    ? { ...plan, scenarios: [...scenarios, 'racks'] }
+    : plan;
 }
 
 function drawScenarios(shape: Shape, random: SeededRandom): ScenarioName[] {
@@ -133,11 +142,14 @@ function drawScenarios(shape: Shape, random: SeededRandom): ScenarioName[] {
   const share = random.pick(SCENARIO_SHARES);
   const drawn: ScenarioName[] = [];
   for (const name of shuffled(all, random)) {
-    const { fits }: Scenario = SCENARIOS[name];
-    if (random.chance(share) && (fits?.(shape) ?? true) && findConflict([...drawn, name]) === undefined)
-      drawn.push(name);
+    if (random.chance(share) && mayJoin(name, drawn, shape)) drawn.push(name);
   }
   return all.filter(name => drawn.includes(name));
+}
+
+function mayJoin(name: ScenarioName, others: readonly ScenarioName[], shape: Shape): boolean {
+  const { fits }: Scenario = SCENARIOS[name];
+  return (fits?.(shape) ?? true) && findConflict([...others, name]) === undefined;
 }
 
 /** Tells why these scenarios can't run together. */

@@ -97,6 +97,7 @@ const FORMATION_MS = 60_000;
 const BEFORE_OUTAGE_MS = 3_000;
 const RED_WITHIN_MS = 15_000;
 const SCENARIO_MS = 120_000;
+const REARRANGED_MS = 600_000;
 const REPAIRED_MS = 60_000;
 const READ_BACK_MS = 120_000;
 /** How far the wall clocks of nodes differ at first. */
@@ -286,6 +287,8 @@ export class Simulation {
       isWhole(world, topics),
     );
     await this.#step('the scenarios are checked', SETTLE_MS, each => each.check?.());
+    if (this.#scenarios.some(each => each.rearrange !== undefined))
+      await this.#step('the replicas come to rest', REARRANGED_MS, each => each.rearrange?.());
     const checked = await this.#readBack();
     await settle(world, 'the losses of page caches are accepted', SETTLE_MS, acceptLostCaches(world));
     await demandReports(world, world.nodes, showsNoFault);
@@ -296,6 +299,7 @@ export class Simulation {
   async #start(): Promise<void> {
     const { world } = this;
     const canary = this.#canary;
+    for (const scenario of this.#planned) scenario.prepare?.(world, this.#random.fork());
     for (const node of world.nodes) node.start();
     await demand(world, 'the cluster serves', FORMATION_MS, () => world.nodes.every(node => node.isServing));
     await settle(world, 'the topics exist', FORMATION_MS, this.#workload.createTopics());

@@ -1,21 +1,23 @@
 import { shuffled } from '../../model/shuffled.ts';
 import { wait } from '../../model/wait.ts';
 import { hasUnknownDisk } from '../faults/last_copy.ts';
+import { demandBestLayout } from '../invariants/layout/settled_layout.ts';
 import { SimulatedClock } from '../simulated_clock.ts';
 import { lacksCatalog } from '../tier/lost_catalog.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { countBrokers, type Scenario } from './scenario.ts';
 
-const DEAD_MS = 5_000;
+export const DEAD_MS = 5_000;
 /** The default of `broker.session.timeout.ms`. */
-const SESSION_MS = 2_000;
+export const SESSION_MS = 2_000;
 const FIRST_WITHIN_MS = 15_000;
 const REBUILT_WITHIN_MS = 100_000;
 
 /**
  * A broker dies for good. Among five, a second one follows when the first rebuilds begin, so that it is the target of some. When
- * the other faults are repaired, every partition with a leader must get its replicas on living brokers.
+ * the other faults are repaired, every partition with a leader must get its replicas on living brokers. After their
+ * return the replicas must come to rest, in the best spread.
  */
 export const DEAD_BROKERS: Scenario = {
   properties: [
@@ -52,7 +54,7 @@ export const DEAD_BROKERS: Scenario = {
         node.start();
       }
     };
-    return { ended: lose(), repair };
+    return { ended: lose(), repair, rearrange: () => demandBestLayout(world) };
   },
 };
 

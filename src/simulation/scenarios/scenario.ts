@@ -31,6 +31,8 @@ export interface Scenario {
     brokerCount: number,
     random: SeededRandom,
   ): readonly WorkloadTopic[];
+  /** Called before the first start of the nodes. */
+  prepare?(world: World, random: SeededRandom): void;
   /** Called when the faults begin. */
   run?(context: ScenarioContext): ScenarioRun;
 }
@@ -47,6 +49,8 @@ export interface ScenarioRun {
   endWriting?(): Promise<unknown>;
   /** Runs when nothing is written any more. */
   check?(): Promise<void>;
+  /** Runs after all checks, when no administrator changes the cluster. It may move replicas, and ends when they rest. */
+  rearrange?(): Promise<void>;
   /** Runs before the workload reads everything back. */
   endReading?(): Promise<void>;
   readBack?(): Promise<void>;

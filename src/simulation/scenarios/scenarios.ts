@@ -6,6 +6,7 @@ import { FORKS } from '../tier/forks.ts';
 import { TIER } from '../tier/tier_scenario.ts';
 import { DEAD_BROKERS } from './dead_brokers.ts';
 import { FULL_DISKS } from './full_disks.ts';
+import { RACKS } from './racks.ts';
 import type { Scenario } from './scenario.ts';
 import { SCHEMAS } from './schemas.ts';
 import { VOTERS } from './voters.ts';
@@ -37,11 +38,13 @@ export const DRAWN_SCENARIOS = {
   schemas: SCHEMAS,
 } satisfies Record<string, Scenario>;
 
-/** The last two control the machines or fill their disks themselves, so they have profiles. */
-export const SCENARIOS = { ...DRAWN_SCENARIOS, forks: FORKS, space: FULL_DISKS } satisfies Record<
-  string,
-  Scenario
->;
+/** A seed draws `racks` by itself. The last two control the machines or fill their disks themselves, so they have profiles. */
+export const SCENARIOS = {
+  ...DRAWN_SCENARIOS,
+  racks: RACKS,
+  forks: FORKS,
+  space: FULL_DISKS,
+} satisfies Record<string, Scenario>;
 
 export type ScenarioName = keyof typeof SCENARIOS;
 
@@ -51,5 +54,6 @@ export const CONFLICTS: readonly (readonly [ScenarioName, ScenarioName, string])
   ['anytime', 'tier', 'the tier has a topic that loses records with one disk'],
   ['anytime', 'voters', 'two voters of which one has lost its disk never have a majority again'],
   ['anytime', 'rebuild', 'a dead broker and a lost disk are two lost copies'],
+  ['rebuild', 'racks', 'each decides when a broker that stays down returns'],
   ['producers', 'clocks', 'one has idle producers evicted, and the other demands that all are kept'],
 ];
