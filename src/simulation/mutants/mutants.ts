@@ -13,6 +13,7 @@ import { MACHINE_MUTANTS } from './machine_mutants.ts';
 import { MIRROR_MUTANTS } from './mirror_mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { OVERLOAD_MUTANTS } from './overload_mutants.ts';
+import { PLACEMENT_MUTANTS } from './placement_mutants.ts';
 import { REGISTRY_MUTANTS } from './registry_mutants.ts';
 import { RETENTION_MUTANTS } from './retention_mutants.ts';
 import { SICKNESS_MUTANTS } from './sickness_mutants.ts';
@@ -365,6 +366,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...SICKNESS_MUTANTS,
   ...HEALTH_MUTANTS,
   ...HEALING_MUTANTS,
+  ...PLACEMENT_MUTANTS,
   ...MACHINE_MUTANTS,
   ...DISASTER_MUTANTS,
   ...OVERLOAD_MUTANTS,
