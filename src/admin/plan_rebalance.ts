@@ -53,8 +53,8 @@ export async function planRebalance(
 ): Promise<RebalancePlan | Failure> {
   const placement = await readPlacement(client, sampleMs);
   if (failed(placement)) return placement;
-  const unknown = findUnknownBroker(placement, included);
-  if (unknown !== undefined) return unknown;
+  const refused = placement.settingsFailure ?? findUnknownBroker(placement, included);
+  if (refused !== undefined) return refused;
   const { concurrentMoves, maxDiskUsage } = placement;
   const described = await describeTopics(
     client,

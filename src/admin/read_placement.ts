@@ -1,12 +1,14 @@
 /* Reads from a cluster what the planner needs. Facts that the user may not read are left out. */
 import { describeCluster, describeLogDirs, type LogDirs } from '../client/admin/cluster.ts';
 import { describeConfigs } from '../client/admin/configs.ts';
-import { listReassignments } from '../client/admin/reassignments.ts';
+import { listReassignments, targetOf } from '../client/admin/reassignments.ts';
 import type { ClusterClient } from '../client/cluster_client.ts';
 import type { TopicMetadata } from '../client/cluster_metadata.ts';
 import { partitionKey } from '../client/topic_partition.ts';
+import { isAtRest } from '../controller/healing/cluster_facts.ts';
 import { diskReportOf } from '../controller/healing/disk_reports.ts';
 import type { BrokerFacts, PartitionFacts } from '../controller/placement/layout.ts';
+import { isNearlyFull, usageOf } from '../controller/placement/planned_disks.ts';
 import { BROKER_SHARES } from '../metadata/broker_shares.ts';
 import { IMPAIRMENTS } from '../metadata/impairments.ts';
 import { type Failure, failed } from '../model/failure.ts';
@@ -25,7 +27,7 @@ export interface PlacedBroker extends Omit<BrokerFacts, 'stance'> {
 }
 
 interface ReadPartition extends PartitionFacts {
-  /** Whether all replicas are in sync, and none is being moved. */
+  /** See {@link isAtRest}. */
   readonly isAtRest: boolean;
 }
 
@@ -37,6 +39,8 @@ export interface Placement {
   readonly partitions: readonly ReadPartition[];
   readonly maxDiskUsage: number;
   readonly concurrentMoves: number;
+  /** Why these two are defaults, and no broker counts as drained or demoted. */
+  readonly settingsFailure?: Failure | undefined;
 }
 
 /** @param sampleMs the time for which traffic is measured; by default it is not */
@@ -46,7 +50,14 @@ export async function readPlacement(client: ClusterClient, sampleMs = 0): Promis
   const alive = cluster.brokers.filter(({ isFenced }) => !isFenced).map(({ brokerId }) => asNodeId(brokerId));
   const { directories, traffic } = await measure(client, alive, sampleMs);
   const reports = new Map(Array.from(directories, ([id, each]) => [id, diskReportOf(each)]));
-  const settings = await readSettings(client, [...directories.keys()][0]);
+  const read = await readSettings(client, [...directories.keys(), ...alive][0]);
+  const settings = failed(read) ? new Map<string, string>() : read;
+  const numberOf = (key: keyof typeof DEFAULTS) => Number(settings.get(key) ?? DEFAULTS[key]);
+  const maxDiskUsage = numberOf(MAX_DISK_USAGE);
+  const isFull = (id: NodeId) =>
+    reports
+      .get(id)
+      ?.directories.some(each => each.totalBytes > 0 && isNearlyFull(usageOf(each), maxDiskUsage)) === true;
   const moves = await listReassignments(client);
   const moving = new Map((failed(moves) ? [] : moves).map(move => [partitionKey(move), move]));
   const failure = await client.refreshAllTopics();
@@ -59,10 +70,13 @@ export async function readPlacement(client: ClusterClient, sampleMs = 0): Promis
       return {
         topic,
         partition,
-        replicas: move?.replicas.filter(id => !move.removing.includes(id)) ?? replicas,
+        replicas: move === undefined ? replicas : targetOf(move),
         sizeBytes: reports.get(leader)?.logBytes.get(key),
         traffic: traffic.get(key),
-        isAtRest: move === undefined && leader >= 0 && isr.length === replicas.length,
+        isAtRest: isAtRest(
+          { hasLeader: leader >= 0, isReassigning: move !== undefined, isr, replicas },
+          isFull,
+        ),
       };
     }),
   );
@@ -78,12 +92,12 @@ export async function readPlacement(client: ClusterClient, sampleMs = 0): Promis
     .map(({ brokerId, machine, rack }) => ({ id: asNodeId(brokerId), machine, rack }))
     .map(each => ({ ...each, disks: reports.get(each.id)?.directories, hindrance: hindranceOf(each.id) }))
     .sort((one, other) => one.id - other.id);
-  const numberOf = (key: keyof typeof DEFAULTS) => Number(settings.get(key) ?? DEFAULTS[key]);
   return {
     brokers,
     topics,
     partitions,
-    maxDiskUsage: numberOf(MAX_DISK_USAGE),
+    maxDiskUsage,
+    settingsFailure: failed(read) ? read : undefined,
     concurrentMoves: numberOf(CONCURRENT_MOVES),
   };
 }
@@ -124,12 +138,16 @@ function servedBytesIn(directories: LogDirs): Map<string, number> {
   return served;
 }
 
-async function readSettings(client: ClusterClient, broker: NodeId | undefined): Promise<Map<string, string>> {
+async function readSettings(
+  client: ClusterClient,
+  broker: NodeId | undefined,
+): Promise<Map<string, string> | Failure> {
   const settings = new Map<string, string>();
   if (broker === undefined) return settings;
   const keys = [...Object.keys(DEFAULTS), BROKER_SHARES.key, IMPAIRMENTS.key];
   const described = await describeConfigs(client, [{ type: 'broker', name: String(broker) }], { keys });
   const entries = failed(described) ? described : described[0]!;
-  for (const { name, value } of failed(entries) ? [] : entries) if (value !== null) settings.set(name, value);
+  if (failed(entries)) return entries;
+  for (const { name, value } of entries) if (value !== null) settings.set(name, value);
   return settings;
 }

@@ -48,7 +48,7 @@ export function topicView({ id, name, partitions }: TopicImage, facts: TopicFact
     ...(isHalfRestored(own) && { isHalfRestored: true }),
     ...(mirror !== undefined && { mirror }),
     partitions: partitions.length,
-    replicationFactor: partitions[0]?.replicas.length ?? 0,
+    replicationFactor: partitions[0]?.targetReplicas.length ?? 0,
     ...tally,
     records: offsets === undefined ? null : recordsIn(name, partitions.length, offsets),
     sizeBytes,

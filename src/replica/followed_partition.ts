@@ -59,6 +59,8 @@ export class FollowedPartition {
   offsetSearches = 0;
   /** When to fetch it again, while it is `delayed`. */
   dueMs = 0;
+  /** Whether it has reached its leader's high watermark, and is about to be in sync. Commits wait for it already, so no throttle may hold it. */
+  hasCaughtUp = false;
 
   readonly #guardians: RecordGuardians;
   /** Whether the leader has compared the end of this log with its own. */

@@ -454,9 +454,9 @@ export class ReplicaFetcher {
       balance: balanceThrottle.isExceeded(),
     };
     if (!exceeded.operator && !exceeded.balance && this.#throttled.size === 0) return;
-    const mustWait = ({ partition }: FollowedPartition) => {
+    const mustWait = ({ hasCaughtUp, partition }: FollowedPartition) => {
       const limit = this.#limitOf(partition);
-      return limit !== undefined && exceeded[limit] && !partition.isr.includes(nodeId);
+      return limit !== undefined && exceeded[limit] && !hasCaughtUp && !partition.isr.includes(nodeId);
     };
     for (const followed of [...this.#throttled]) if (!mustWait(followed)) this.#setReady(followed);
     for (const followed of this.#followed.values()) {
@@ -545,6 +545,9 @@ export class ReplicaFetcher {
     }
     followed.errors = 0;
     followed.offsetSearches = 0;
+    followed.hasCaughtUp =
+      !partition.isr.includes(this.#options.nodeId) &&
+      (followed.hasCaughtUp || log.endOffset >= data.highWatermark);
     for (const gap of gaps) void log.repair.report(gap);
     if (log.damage.endLosses.size > 0)
       void followed.forgetCopiedLosses({

@@ -2,24 +2,35 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { alterReassignments } from '../../src/client/admin/reassignments.ts';
 import { createTopics } from '../../src/client/admin/topics.ts';
+import { Producer } from '../../src/client/producer/producer.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
 import type { MoveReason } from '../../src/model/move_reason.ts';
+import { wait } from '../../src/model/wait.ts';
 import { ok, TrashWorld } from '../trash/trash_world.ts';
 import { stateOf } from './stopped_brokers.ts';
 
 const RATE = 20_000;
 const KEY = Buffer.alloc(10_000);
 
+async function startMove(
+  world: TrashWorld,
+  name: string,
+  records: number,
+  moveReason: MoveReason,
+): Promise<void> {
+  const configs = { 'min.insync.replicas': '1' };
+  const topic = { name, partitionCount: -1, replicationFactor: -1, assignments: [[2, 3]], configs };
+  ok(await world.use(client => createTopics(client, [topic])));
+  await world.write(name, 0, records, KEY);
+  const move = { topic: name, partition: asPartitionIndex(0), replicas: [4, 2], moveReason };
+  ok(await world.use(client => alterReassignments(client, [move])));
+}
+
 /** Starts to copy ten seconds' worth of records from the brokers 2 and 3 to broker 4. */
 async function moving(moveReason: MoveReason, ...settings: string[]): Promise<TrashWorld> {
   const limits = [`self.healing.balance.bytes.per.second=${RATE}`, 'replica.fetch.max.bytes=11000'];
   const world = await TrashWorld.start(3, [...limits, ...settings]);
-  const configs = { 'min.insync.replicas': '1' };
-  const topic = { name: 'orders', partitionCount: -1, replicationFactor: -1, assignments: [[2, 3]], configs };
-  ok(await world.use(client => createTopics(client, [topic])));
-  await world.write('orders', 0, 20, KEY);
-  const move = { topic: 'orders', partition: asPartitionIndex(0), replicas: [4, 2], moveReason };
-  ok(await world.use(client => alterReassignments(client, [move])));
+  await startMove(world, 'orders', 20, moveReason);
   return world;
 }
 
@@ -58,4 +69,21 @@ test("an operator's throttle takes the place of the limit", async () => {
   await world.set({ type: 'broker', name: '' }, 'follower.replication.throttled.rate', String(100 * RATE));
   await world.set({ type: 'topic', name: 'orders' }, 'follower.replication.throttled.replicas', '*');
   assert.equal(await secondsOfMove(world), 0);
+});
+
+test('commits do not wait for a copy that has caught up, while another copy uses up the rate', async () => {
+  const world = await moving('share');
+  await world.set({ type: 'broker', name: '' }, 'self.healing.balance.bytes.per.second', '5000');
+  await startMove(world, 'large', 40, 'share');
+  let longestMs = 0;
+  await world.use(async client => {
+    const producer = new Producer(client, { lingerMs: 0 });
+    while (stateOf(world).isReassigning) {
+      const startMs = world.time.nowMs;
+      ok(await producer.send({ topic: 'orders', partition: asPartitionIndex(0), key: null, value: null }));
+      longestMs = Math.max(longestMs, world.time.nowMs - startMs);
+      await wait(client.ports.clock, 200);
+    }
+  });
+  assert.ok(longestMs < 300, `${longestMs} ms`);
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { CreatePartitionsRequest } from '../../src/messages/37_create_partitions.ts';
 import { AlterPartitionReassignmentsRequest } from '../../src/messages/45_alter_partition_reassignments.ts';
 import { BROKER_SHARES } from '../../src/metadata/broker_shares.ts';
 import { OWN_RELEASE } from '../../src/metadata/capabilities.ts';
@@ -197,4 +198,30 @@ test('a nearly full disk is relieved once, although it shows the room only later
   storedOnFirst = 28;
   await settle(harness, 300_000);
   assert.equal(countOf(harness, 2), 3, '87 % is between the thresholds');
+});
+
+test('a full disk is relieved although its replicas have fallen out of sync', async () => {
+  const harness = await clusterOf('---', Array(10).fill([2, 1]));
+  harness.disks = (id, logs) => ({
+    directories: [{ totalBytes: 1000, usableBytes: id === 1 ? 0 : 1000 }],
+    logBytes: new Map([...(logs.get('a') ?? [])].map(index => [`a-${index}`, 100])),
+  });
+  harness.kill(1);
+  await harness.pass(3000);
+  await join(harness, 1, { run: 1 });
+  await harness.pass(70_000);
+  assert.deepEqual(
+    movingIn(harness).map(({ isr, removingReplicas }) => [isr, removingReplicas]),
+    Array(2).fill([[2], [1]]),
+  );
+});
+
+test('partitions that are added during a move get the number of replicas of their topic', async () => {
+  const harness = await clusterOf('---', [[1, 2]]);
+  await reassign(harness, [[1, 3]]);
+  const topics = [{ name: 'a', count: 2, assignments: null }];
+  await harness.controller.createPartitions(
+    request(CreatePartitionsRequest, { topics, timeoutMs: 1000, validateOnly: false }),
+  );
+  assert.equal(harness.partition('a', 1).replicas.length, 2);
 });

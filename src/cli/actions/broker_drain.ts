@@ -2,7 +2,7 @@ import { readPlacement } from '../../admin/read_placement.ts';
 import { electLeaders, findBroker } from '../../client/admin/cluster.ts';
 import { alterReassignments } from '../../client/admin/reassignments.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
-import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
+import { partitionKey } from '../../client/topic_partition.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { warnOfRefusals } from '../cluster/min_in_sync.ts';
@@ -34,7 +34,6 @@ export const brokerDrain: Action<[id: string], Options> = async (context, [id], 
   if (failed(broker)) return broker;
   const placement = await readPlacement(client);
   if (failed(placement)) return placement;
-  const { topics } = placement;
   const others = placement.brokers.filter(({ hindrance, id }) => id !== nodeId && hindrance !== 'down');
   if (movesReplicas && others.length === 0) {
     const text = `No broker but ${nodeId} is running, so its replicas can not move: start another one first`;
@@ -42,7 +41,7 @@ export const brokerDrain: Action<[id: string], Options> = async (context, [id], 
   }
   const steps = movesReplicas
     ? await planRemoval(nodeId, placement, client.ports.clock)
-    : planLeaders(nodeId, topics, others.length > 0);
+    : planLeaders(nodeId, placement);
   await show(context, steps, { execute, movesReplicas });
   const isStuck = steps.some(({ obstacle }) => obstacle !== null);
   if (isStuck && movesReplicas) {
@@ -52,7 +51,9 @@ export const brokerDrain: Action<[id: string], Options> = async (context, [id], 
   const due = steps.filter(({ obstacle }) => obstacle === null);
   await warnOfRefusals(context, client, due);
   if (!execute) return undefined;
-  const result = await underLimit(context, client, { moves: due, rate }, () => perform(context, client, due));
+  const result = await underLimit(context, client, { moves: due, rate }, () =>
+    perform(context, client, due, movesReplicas),
+  );
   if (result !== ExitCode.ok) return result;
   return isStuck ? ExitCode.failed : undefined;
 };
@@ -91,17 +92,17 @@ async function perform(
   context: CommandContext,
   client: ClusterClient,
   steps: readonly DrainStep[],
+  movesReplicas: boolean,
 ): Promise<Failure | ExitCode> {
   if (steps.length === 0) return ExitCode.ok;
   const moved = await alterReassignments(client, steps);
   if (failed(moved)) return moved;
   const wrong = moved.find(({ failure }) => failure !== undefined)?.failure;
   if (wrong !== undefined) return wrong;
-  const waited = await waitForMoves(context, client, steps);
+  const waited = movesReplicas ? await waitForMoves(context, client, steps) : ExitCode.ok;
   if (waited !== ExitCode.ok) return waited;
-  const led: TopicPartition[] = steps.filter(({ isLedHere }) => isLedHere);
-  if (led.length === 0) return ExitCode.ok;
-  const elected = await electLeaders(client, led, { isUnclean: false });
+  const elected = await electLeaders(client, steps, { isUnclean: false });
   if (failed(elected)) return elected;
-  return elected.find(({ failure }) => failure !== undefined)?.failure ?? ExitCode.ok;
+  const led = new Set(steps.filter(({ isLedHere }) => isLedHere).map(partitionKey));
+  return elected.find(({ failure, name }) => failure !== undefined && led.has(name))?.failure ?? ExitCode.ok;
 }

@@ -1,6 +1,11 @@
 import { liftLimit, moveLimit } from '../../admin/move_limit.ts';
 import { planReassignment } from '../../admin/plan_reassignment.ts';
-import { alterReassignments, listReassignments, type Move } from '../../client/admin/reassignments.ts';
+import {
+  alterReassignments,
+  listReassignments,
+  type Move,
+  targetOf,
+} from '../../client/admin/reassignments.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import type { PlannedMove } from '../../controller/placement/layout.ts';
@@ -237,9 +242,7 @@ async function showMoves(
 }
 
 function checkFollowed(plan: readonly PlannedMove[], moves: readonly Move[]): Failure | undefined {
-  const goals = new Map(
-    moves.map(move => [partitionKey(move), move.replicas.filter(id => !move.removing.includes(id))]),
-  );
+  const goals = new Map(moves.map(move => [partitionKey(move), targetOf(move)]));
   const others = plan.flatMap(planned => {
     const key = partitionKey(planned);
     const actual = goals.get(key) ?? planned.before;

@@ -1,4 +1,5 @@
 import { planReassignment } from '../../admin/plan_reassignment.ts';
+import { listReassignments, targetOf } from '../../client/admin/reassignments.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { failed } from '../../model/failure.ts';
 import { findTopics } from '../cluster/find_topics.ts';
@@ -24,8 +25,15 @@ export const generateReassignment: ToolAction = async (context, _args, given) =>
   if (failed(client)) return client;
   const topics = await findTopics(client, names);
   if (failed(topics)) return topics;
-  const current = topics.flatMap(({ name, partitions }) =>
-    partitions.map(({ partition, replicas }) => ({ topic: name, partition, replicas })),
+  const running = await listReassignments(client);
+  if (failed(running)) return running;
+  const targets = new Map(running.map(move => [partitionKey(move), targetOf(move)]));
+  const current = topics.flatMap(({ name: topic, partitions }) =>
+    partitions.map(({ partition, replicas }) => ({
+      topic,
+      partition,
+      replicas: targets.get(partitionKey({ topic, partition })) ?? replicas,
+    })),
   );
   const moves = await planReassignment(client, { partitions: current, brokers });
   if (failed(moves)) return moves;

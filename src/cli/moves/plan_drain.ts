@@ -15,19 +15,18 @@ export interface DrainStep extends PlannedMove {
 }
 
 /** Plans to make the next in-sync replica of each partition the preferred replica and leader. Moves no replicas. */
-export function planLeaders(
-  nodeId: number,
-  topics: readonly TopicMetadata[],
-  hasOtherBrokers: boolean,
-): DrainStep[] {
-  return heldBy(nodeId, topics).flatMap(({ isr, leader, partition, replicas, topic }) => {
+export function planLeaders(nodeId: number, { brokers, partitions, topics }: Placement): DrainStep[] {
+  const hasOthers = brokers.some(({ hindrance, id }) => id !== nodeId && hindrance !== 'down');
+  const targets = new Map(partitions.map(each => [partitionKey(each), each.replicas]));
+  return heldBy(nodeId, topics).flatMap(({ isr, leader, partition, replicas: before, topic }) => {
+    const replicas = targets.get(partitionKey({ topic, partition }))!;
     const isLedHere = leader === nodeId;
     if (!isLedHere && replicas[0] !== nodeId) return [];
     const others = replicas.filter(other => other !== nodeId);
     const next = others.find(other => isr.includes(other));
-    const obstacle = next === undefined ? whyNobodyLeads(others.length > 0, hasOtherBrokers) : null;
-    const ordered = next === undefined ? replicas : [next, ...others.filter(other => other !== next), nodeId];
-    return [{ topic, partition, before: replicas, replicas: ordered, isLedHere, obstacle }];
+    const obstacle = next === undefined ? whyNobodyLeads(others.length > 0, hasOthers) : null;
+    const ordered = next === undefined ? replicas : [...new Set([next, ...others, ...replicas])];
+    return [{ topic, partition, before, replicas: ordered, isLedHere, obstacle }];
   });
 }
 

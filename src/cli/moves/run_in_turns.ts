@@ -4,6 +4,7 @@ import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
 import { counted } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { asNodeId } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode } from '../exit_codes.ts';
@@ -44,8 +45,10 @@ export async function runInTurns(
       done.count += ended.length;
       for (const move of ended) done.bytes += move.copiedBytes;
       const unchanged = due.filter(move => {
-        const { isr = [], replicas = [] } = client.metadata.partition(move) ?? {};
-        return replicas.join() === move.before.join() && isr.length === replicas.length;
+        const areUp = [...move.before, ...move.replicas].every(id =>
+          client.metadata.brokers.has(asNodeId(id)),
+        );
+        return areUp && client.metadata.partition(move)?.replicas.join() === move.before.join();
       });
       done.skipped += due.length - unchanged.length;
       const refused = await start(client, unchanged);
@@ -63,7 +66,7 @@ export async function runInTurns(
   context.note(`Moved ${counted(done.count, 'partition')}, and copied ${formatSize(done.bytes)}.`);
   if (done.skipped === 0) return ExitCode.ok;
   context.note(
-    `${counted(done.skipped, 'partition')} changed or fell out of sync meanwhile, and stayed. Run this command again.`,
+    `${counted(done.skipped, 'partition')} stayed, because of another move or a broker that is down. Run this command again.`,
   );
   return ExitCode.failed;
 }

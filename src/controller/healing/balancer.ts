@@ -113,7 +113,7 @@ export class Balancer {
     return { brokers, newcomers: newcomers.map(({ id }) => id) };
   }
 
-  #takeMoves({ image }: ControllerContext, { budget, room }: Capacity): DueMove[] {
+  #takeMoves(context: ControllerContext, { budget, room }: Capacity): DueMove[] {
     const moves: DueMove[] = [];
     const unsized: PlannedMove[] = [];
     let copyCount = 0;
@@ -123,9 +123,13 @@ export class Balancer {
       moves.length - copyCount < MAX_LEADER_CHANGES_PER_ROUND
     ) {
       const move = this.#waiting.pop()!;
-      const topic = image.topics.byName(move.topic);
+      const topic = context.image.topics.byName(move.topic);
       const partition = topic?.partitions[move.partition];
-      if (partition === undefined || !isAtRest(partition) || !sameList(partition.replicas, move.before))
+      if (
+        partition === undefined ||
+        !isAtRest(partition, id => isFull(context, id)) ||
+        !sameList(partition.replicas, move.before)
+      )
         continue;
       const place = { topic: topic!, index: move.partition, partition };
       const replicas = asNodes(move.replicas);
@@ -171,8 +175,8 @@ export class Balancer {
     const maxDiskUsage = settings.selfHealingMaxDiskUsage;
     const isRelieved =
       this.#clock.monotonicMs() < this.#relievedMs + RELIEF_PAUSE_MS + settings.logSegmentDeleteDelayMs;
-    const isFull = ({ id }: RegisteredFacts) => isNearlyFull(disks.usageOf(id) ?? 0, maxDiskUsage);
-    const canRelieve = !isRelieved && brokers.some(isFull) && !brokers.every(isFull);
+    const full = brokers.filter(({ id }) => isFull(context, id));
+    const canRelieve = !isRelieved && full.length > 0 && full.length < brokers.length;
     if (newcomers.length === 0 && !canRelieve && !(await this.#isCrowded(context, brokers)))
       return { moves: [], filled: [] };
     const reports = await disks.refreshAll(image.cluster.brokers);
@@ -181,15 +185,15 @@ export class Balancer {
     const measured = brokers.map((broker): RegisteredFacts => {
       const { directories = [] } = reports.get(broker.id) ?? {};
       const isSilent = directories.length === 0 || directories.some(({ totalBytes }) => totalBytes < 0);
-      if ((isSilent && maxDiskUsage < 1) || (isRelieved && isFull(broker)))
+      if ((isSilent && maxDiskUsage < 1) || (isRelieved && isFull(context, broker.id)))
         return { ...broker, stance: 'closed' };
       return { ...broker, disks: directories };
     });
     const request = { brokers: measured, partitions, upTo: 'safety', newcomers, maxDiskUsage } as const;
-    const { cramped, moves } = await planPaced(request, this.#clock);
+    const { moves } = await planPaced(request, this.#clock);
     const isFinal = moves.length === 0 && partitions.every(({ isAtRest }) => isAtRest);
     const isOpen = (id: NodeId) => measured.some(each => each.id === id && each.stance === 'open');
-    return { moves, filled: isFinal ? newcomers.filter(id => isOpen(id) && !cramped.includes(id)) : [] };
+    return { moves, filled: isFinal ? newcomers.filter(isOpen) : [] };
   }
 
   /** Whether a partition could be spread better. This is cheaper than a plan, and needs no reports. */
@@ -208,6 +212,10 @@ export class Balancer {
   }
 }
 
+function isFull({ disks, settings }: ControllerContext, id: NodeId): boolean {
+  return isNearlyFull(disks.usageOf(id) ?? 0, settings.selfHealingMaxDiskUsage);
+}
+
 /** A partition with fewer replicas than `min.insync.replicas` would refuse writes during a move, and so stays. */
 function partitionFactsOf(
   context: ControllerContext,
@@ -219,7 +227,8 @@ function partitionFactsOf(
     return topic.partitions.map((registration, position) => {
       const partition = asPartitionIndex(position);
       const sizeBytes = reports.get(registration.leader)?.logBytes.get(nameOfLog(topic.name, partition));
-      const rests = isAtRest(registration) && (sizeBytes !== undefined || !needsSizes);
+      const rests =
+        isAtRest(registration, id => isFull(context, id)) && (sizeBytes !== undefined || !needsSizes);
       const replicas = registration.targetReplicas;
       const isFixed = !rests || replicas.length < configuredMinIsr;
       return { topic: topic.name, partition, replicas, sizeBytes, isFixed, isAtRest: rests };

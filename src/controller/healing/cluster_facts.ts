@@ -27,9 +27,21 @@ export function brokerFactsOf(image: MetadataImage): RegisteredFacts[] {
   }).sort((one, other) => one.id - other.id);
 }
 
-/** Whether all replicas are in sync, and none is being moved. */
-export function isAtRest({ hasLeader, isReassigning, isr, replicas }: PartitionRegistration): boolean {
-  return hasLeader && !isReassigning && isr.length === replicas.length;
+/**
+ * Whether no replica is being moved, and all are in sync.
+ * @param isFull whether a broker's disk is nearly full. Its replicas need not be in sync: they may catch up only after relief
+ */
+export function isAtRest(
+  {
+    hasLeader,
+    isReassigning,
+    isr,
+    replicas,
+  }: Pick<PartitionRegistration, 'hasLeader' | 'isReassigning' | 'isr' | 'replicas'>,
+  isFull: (broker: NodeId) => boolean = () => false,
+): boolean {
+  if (!hasLeader || isReassigning) return false;
+  return isr.length === replicas.length || replicas.every(id => isr.includes(id) || isFull(id));
 }
 
 export const nameOf = ({ topic, index }: PartitionPlace): string => nameOfLog(topic.name, index);

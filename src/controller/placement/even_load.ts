@@ -11,6 +11,8 @@ type Load = 'bytes' | 'traffic';
 /** Brokers are even if their loads differ by less than this fraction of the mean, or by less than these amounts. */
 const TOLERANCE = 0.15;
 const NEGLIGIBLE: Readonly<Record<Load, number>> = { bytes: 1024 * 1024, traffic: 1024 };
+/** Less traffic than this is not worth a copy. */
+const NEGLIGIBLE_FOR_COPIES = 1024 * 1024;
 /** A step that shifts more of the difference between two brokers would mostly reverse it. */
 const MOST_OF_GAP = 0.75;
 
@@ -61,7 +63,7 @@ export function* evenLoad(layout: Layout): Steps {
   const means = { bytes: meanOf('bytes'), traffic: meanOf('traffic') };
   for (const shift of SHIFTS) {
     const { load } = shift;
-    const minGap = Math.max(means[load] * TOLERANCE, NEGLIGIBLE[load]);
+    const minGap = Math.max(means[load] * TOLERANCE, shift.copies ? NEGLIGIBLE_FOR_COPIES : NEGLIGIBLE[load]);
     for (let before = -1; before !== layout.changeCount; ) {
       before = layout.changeCount;
       const lightestFirst = open.toSorted((one, other) => one[load] - other[load]);

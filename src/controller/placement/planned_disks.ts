@@ -11,7 +11,7 @@ export class MachineBytes {
   relieved = 0;
 }
 
-const usageOf = ({ totalBytes, usableBytes }: DirectorySpace): number => 1 - usableBytes / totalBytes;
+export const usageOf = ({ totalBytes, usableBytes }: DirectorySpace): number => 1 - usableBytes / totalBytes;
 
 /** The bytes that a disk takes until it is filled to `maxUsage`; negative if it is fuller. */
 export function roomOf({ totalBytes, usableBytes }: DirectorySpace, maxUsage: number): number {

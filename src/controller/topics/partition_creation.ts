@@ -98,7 +98,7 @@ export function addPartitions(
       `Cannot add ${added} partitions at once: ${MAX_METADATA_BATCH_RECORDS} is the limit`,
     );
   }
-  const replicationFactor = topic.partitions[0]!.replicas.length;
+  const replicationFactor = topic.partitions[0]!.targetReplicas.length;
   const replicas =
     request.assignments === null
       ? placePartitions(context, added, replicationFactor, topic.partitions)
@@ -126,7 +126,7 @@ function assigned(
   for (const [position, { brokerIds }] of assignments.entries()) {
     const replicas = asNodes(brokerIds);
     const what = `Cannot create partition ${topic.name}-${existing + position}`;
-    const factor = topic.partitions[0]!.replicas.length;
+    const factor = topic.partitions[0]!.targetReplicas.length;
     const refused = checkReplicas(what, replicas, image.cluster.brokers, factor);
     if (refused !== undefined) return refused;
     replicasOf.push(replicas);
