@@ -23,8 +23,9 @@ import { progress } from './session.ts';
 
 const TOPIC = 'orders';
 const PARTITIONS = 24;
-/** The old records of each partition, of one megabyte each. */
-const OLD_RECORDS = 25;
+/** The records from before the growth: 1 GB, in batches. */
+const OLD_BATCHES = 100;
+const RECORDS_PER_BATCH = 2_500;
 const SEND_EVERY_MS = 5;
 const CALM_MS = 20_000;
 /** Instead of ten minutes. */
@@ -57,10 +58,11 @@ await createTopic(bootstrap, TOPIC, { partitions: PARTITIONS, replicationFactor:
 const client = new ClusterClient({ ports: clientPorts(), bootstrapServers: bootstrap, clientId: 'growth' });
 const producer = new Producer(client, { lingerMs: 0 });
 const sending = new Set<Promise<void>>();
+const value = randomBytes(4_000);
 let sentCount = 0;
 let latencies: number[] = [];
 
-function send(value: Buffer): Promise<void> {
+function send(): Promise<void> {
   const startMs = performance.now();
   const number = sentCount++;
   const sent = producer
@@ -127,9 +129,9 @@ async function checkRecords(): Promise<void> {
   if (readCount !== sentCount) problems.push(`${sentCount} records were sent, but ${readCount} read`);
 }
 
-const [large, small] = [randomBytes(1_000_000), randomBytes(1_000)];
-for (let count = 0; count < PARTITIONS * OLD_RECORDS; count++) await send(large);
-const load = setInterval(() => void send(small), SEND_EVERY_MS);
+for (let count = 0; count < OLD_BATCHES; count++)
+  await Promise.all(Array.from({ length: RECORDS_PER_BATCH }, send));
+const load = setInterval(() => void send(), SEND_EVERY_MS);
 await sleep(CALM_MS);
 await phase('three brokers', () => sleep(CALM_MS));
 await Promise.all(added.map(node => node.start()));
