@@ -32,6 +32,7 @@ test('rebalance shows its plan, copies at a limit, can be cancelled, and leaves 
   await ok('config set broker self.healing.balance.bytes.per.second=1024');
   const slow = command('cluster rebalance --sample 0s --execute');
   await until(async () => /evens out replicas/.test(await ok('cluster reassign --list')));
+  assert.match(await ok('topic list'), /^events +3 +2 +ok$/m);
   await ok('cluster rebalance --cancel --execute');
   const { code, stderr } = await slow;
   assert.equal(code, 1);

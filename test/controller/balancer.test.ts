@@ -225,3 +225,18 @@ test('partitions that are added during a move get the number of replicas of thei
   );
   assert.equal(harness.partition('a', 1).replicas.length, 2);
 });
+
+test("the filling of a broker goes on when another one's leaderships are drained, and does not undo that", async () => {
+  const harness = await clusterOf('---', inTurns(24, 3, 3));
+  await join(harness, 4);
+  await harness.pass(DEAD_MS + 3000);
+  const drained = harness.topic('a').partitions.map(({ isr, leader, targetReplicas }) => {
+    const next = targetReplicas.find(id => id !== 1 && isr.includes(id))!;
+    return leader === 1 || targetReplicas[0] === 1 ? [...new Set([next, ...targetReplicas])] : targetReplicas;
+  });
+  await reassign(harness, drained);
+  await settle(harness);
+  assert.equal(countOf(harness, 4), 18);
+  assert.equal(replicasOf(harness).filter(([first]) => first === 1).length, 0);
+  assert.equal(replicasOf(harness).filter(([first]) => first === 4).length, 8);
+});

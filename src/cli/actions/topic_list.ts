@@ -1,9 +1,13 @@
 import { findImports } from '../../client/admin/imports.ts';
+import { listReassignments } from '../../client/admin/reassignments.ts';
+import { partitionKey } from '../../client/topic_partition.ts';
 import { failed } from '../../model/failure.ts';
 import { NO_NODE } from '../../model/ids.ts';
 import { allTopics } from '../cluster/find_topics.ts';
 import { table } from '../output/blocks.ts';
 import type { Action } from '../run_action.ts';
+
+const MOVES_TIMEOUT_MS = 1_000;
 
 export const topicList: Action<[], { readonly internal?: boolean }> = async (context, _args, options) => {
   const client = await context.connect();
@@ -14,7 +18,20 @@ export const topicList: Action<[], { readonly internal?: boolean }> = async (con
     client,
     topics.map(({ name }) => name),
   );
+  const mayBeMoving = topics.some(({ partitions }) =>
+    partitions.some(each => each.isr.length < each.replicas.length),
+  );
+  // The quorum may be lost, and a user who may describe topics need not be allowed to list reassignments.
+  const moves = mayBeMoving ? await listReassignments(client, MOVES_TIMEOUT_MS) : [];
+  const added = new Map((failed(moves) ? [] : moves).map(move => [partitionKey(move), move.adding]));
   const rows = topics
+    .map(topic => ({
+      ...topic,
+      partitions: topic.partitions.map(each => {
+        const adding = added.get(partitionKey({ topic: topic.name, partition: each.partition })) ?? [];
+        return { ...each, replicas: each.replicas.filter(id => !adding.includes(id)) };
+      }),
+    }))
     .filter(({ isInternal }) => options.internal === true || !isInternal)
     .map(({ isInternal, name, partitions, topicId }) => ({
       name,

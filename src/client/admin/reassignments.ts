@@ -65,12 +65,16 @@ export async function alterReassignments(
 }
 
 /** Lists all reassignments that are in progress. */
-export async function listReassignments(client: ClusterClient): Promise<Move[] | Failure> {
+export async function listReassignments(
+  client: ClusterClient,
+  timeoutMs = client.timeouts.apiTimeoutMs,
+): Promise<Move[] | Failure> {
   const response = await client.request(
     'controller',
     ListPartitionReassignments,
     { timeoutMs: client.timeouts.requestTimeoutMs, topics: null },
     {
+      timeoutMs,
       errorOf: ({ errorCode, errorMessage }) =>
         answeredFailure(errorCode, errorMessage, 'Cannot list the reassignments'),
     },

@@ -42,8 +42,9 @@ export function noteOperatorMoves(image: MetadataImage, moves: readonly Operator
       if (!before.includes(id) && shares.get(id) === 'drained') changes.set(id, undefined);
     for (const id of before) {
       const leaves = !after.includes(id);
-      if ((leaves || (id === before[0] && id !== after[0])) && shares.get(id) === 'owed')
-        changes.set(id, undefined);
+      // A replica that is still being copied is passed over when another broker is drained.
+      const isDeposed = id === before[0] && id !== after[0] && !partition.addingReplicas.includes(id);
+      if ((leaves || isDeposed) && shares.get(id) === 'owed') changes.set(id, undefined);
       if (leaves && !isCancelled) leaving.add(id);
     }
   }

@@ -47,6 +47,7 @@ export function chooseLeader(brokers: readonly Broker[], { topic }: PlacedPartit
     brokers,
     (one, other) =>
       reluctanceOf(one) - reluctanceOf(other) ||
+      Number(other.takesLeaders) - Number(one.takesLeaders) ||
       one.fullness - other.fullness ||
       topic.leaders[one.index]! - topic.leaders[other.index]! ||
       one.leaders - other.leaders ||

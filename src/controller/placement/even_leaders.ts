@@ -64,7 +64,7 @@ class Followers {
     if (leader === undefined) return;
     const shared = this.#shared.get(leader) ?? new Map<Broker, PlacedPartition[]>();
     this.#shared.set(leader, shared);
-    for (const follower of others.filter(({ stance }) => stance === 'open')) {
+    for (const follower of others.filter(({ stance, takesLeaders }) => stance === 'open' && takesLeaders)) {
       const partitions = shared.get(follower);
       if (partitions === undefined) shared.set(follower, [partition]);
       else partitions.push(partition);

@@ -50,6 +50,8 @@ export class Broker implements Site {
   /** Its place in {@link Layout.brokers}. */
   readonly index: number;
   readonly partitions = new Set<PlacedPartition>();
+  /** False if an operator seems to keep leaderships away from it. */
+  takesLeaders = true;
   leaders = 0;
   bytes = 0;
   traffic = 0;
