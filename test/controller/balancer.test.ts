@@ -56,10 +56,15 @@ const racksOf = (harness: Harness) =>
   );
 const movingIn = (harness: Harness) => harness.topic('a').partitions.filter(each => each.isReassigning);
 
-async function reassign(harness: Harness, replicas: readonly (readonly number[] | null)[], moveReason = '') {
+async function reassign(
+  harness: Harness,
+  replicas: readonly (readonly number[] | null)[],
+  moveReason = '',
+  name = 'a',
+) {
   const partitions = replicas.map((each, partitionIndex) => ({ partitionIndex, replicas: each, moveReason }));
   await harness.controller.alterPartitionReassignments(
-    request(AlterPartitionReassignmentsRequest, { topics: [{ name: 'a', partitions }] }),
+    request(AlterPartitionReassignmentsRequest, { topics: [{ name, partitions }] }),
   );
 }
 
@@ -228,15 +233,26 @@ test('partitions that are added during a move get the number of replicas of thei
 
 test("the filling of a broker goes on when another one's leaderships are drained, and does not undo that", async () => {
   const harness = await clusterOf('---', inTurns(24, 3, 3));
+  const names = ['a', 'b', 'c', 'd'];
+  // The plan gives broker 1 leaderships of these.
+  for (const name of names.slice(1)) await harness.createAssigned(name, Array(12).fill([2, 3, 1]));
+  await harness.createAssigned('single', [[1]]);
   await join(harness, 4);
   await harness.pass(DEAD_MS + 3000);
-  const drained = harness.topic('a').partitions.map(({ isr, leader, targetReplicas }) => {
-    const next = targetReplicas.find(id => id !== 1 && isr.includes(id))!;
-    return leader === 1 || targetReplicas[0] === 1 ? [...new Set([next, ...targetReplicas])] : targetReplicas;
-  });
-  await reassign(harness, drained);
+  for (const name of names) {
+    const drained = harness.topic(name).partitions.map(({ isr, leader, targetReplicas }) => {
+      const next = targetReplicas.find(id => id !== 1 && isr.includes(id))!;
+      return leader === 1 || targetReplicas[0] === 1
+        ? [...new Set([next, ...targetReplicas])]
+        : targetReplicas;
+    });
+    await reassign(harness, drained, '', name);
+  }
   await settle(harness);
   assert.equal(countOf(harness, 4), 18);
-  assert.equal(replicasOf(harness).filter(([first]) => first === 1).length, 0);
-  assert.equal(replicasOf(harness).filter(([first]) => first === 4).length, 8);
+  const firsts = names.flatMap(name => replicasOf(harness, name).map(([first]) => first));
+  assert.deepEqual(
+    [1, 4].map(id => firsts.filter(first => first === id).length),
+    [0, 20],
+  );
 });

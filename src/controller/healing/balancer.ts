@@ -14,7 +14,7 @@ import { isNearlyFull } from '../placement/planned_disks.ts';
 import { planPaced } from '../placement/planner.ts';
 import { canSpreadBetter, siteOf } from '../placement/spread.ts';
 import { topicPolicies } from '../topics/topic_policies.ts';
-import { brokerFactsOf, isAtRest, type RegisteredFacts } from './cluster_facts.ts';
+import { brokerFactsOf, isAtRest, pureFollowersIn, type RegisteredFacts } from './cluster_facts.ts';
 import { type DiskReport, nameOfLog } from './disk_reports.ts';
 import type { DiskRoom } from './disk_room.ts';
 import { noteFilled } from './share_changes.ts';
@@ -105,9 +105,13 @@ export class Balancer {
 
   #assumptionsOf(context: ControllerContext): Assumptions {
     const shares = BROKER_SHARES.read(context.image.configs);
+    const followers = pureFollowersIn(context.image);
     const brokers = brokerFactsOf(context.image).map(
-      (broker): RegisteredFacts =>
-        this.#isSettled(context, broker.id) ? broker : { ...broker, stance: 'closed' },
+      (broker): RegisteredFacts => ({
+        ...broker,
+        stance: this.#isSettled(context, broker.id) ? broker.stance : 'closed',
+        takesLeaders: !followers.has(broker.id) || shares.get(broker.id) === 'owed',
+      }),
     );
     const newcomers = brokers.filter(({ id, stance }) => stance === 'open' && shares.get(id) === 'owed');
     return { brokers, newcomers: newcomers.map(({ id }) => id) };

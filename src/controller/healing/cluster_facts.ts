@@ -27,6 +27,17 @@ export function brokerFactsOf(image: MetadataImage): RegisteredFacts[] {
   }).sort((one, other) => one.id - other.id);
 }
 
+/** The brokers that follow, but are preferred nowhere, as after a drain of their leaderships. A single replica has no choice. */
+export function pureFollowersIn({ topics }: MetadataImage): Set<NodeId> {
+  const [leaders, followers] = [new Set<NodeId>(), new Set<NodeId>()];
+  topics.forEachPartition(({ targetReplicas }) => {
+    if (targetReplicas.length === 1) return;
+    for (const [position, id] of targetReplicas.entries()) (position === 0 ? leaders : followers).add(id);
+  });
+  for (const id of leaders) followers.delete(id);
+  return followers;
+}
+
 /**
  * Whether no replica is being moved, and all are in sync.
  * @param isFull whether a broker's disk is nearly full. Its replicas need not be in sync: they may catch up only after relief

@@ -17,6 +17,8 @@ export interface BrokerFacts extends BrokerInRack {
   readonly disks?: readonly DiskFacts[] | undefined;
   /** Where sizes are unknown: brokers with a lower rank get missing replicas first. */
   readonly fullness?: number;
+  /** False if an operator seems to keep leaderships away from it. */
+  readonly takesLeaders?: boolean;
 }
 
 export interface PartitionFacts extends TopicPartition {
@@ -46,12 +48,11 @@ export class Broker implements Site {
   readonly rack: string;
   readonly stance: Stance;
   readonly fullness: number;
+  readonly takesLeaders: boolean;
   readonly disks: PlannedDisks;
   /** Its place in {@link Layout.brokers}. */
   readonly index: number;
   readonly partitions = new Set<PlacedPartition>();
-  /** False if an operator seems to keep leaderships away from it. */
-  takesLeaders = true;
   leaders = 0;
   bytes = 0;
   traffic = 0;
@@ -61,6 +62,7 @@ export class Broker implements Site {
     this.id = facts.id;
     this.stance = facts.stance;
     this.fullness = facts.fullness ?? 0;
+    this.takesLeaders = facts.takesLeaders ?? true;
     this.disks = disks;
     this.index = index;
   }

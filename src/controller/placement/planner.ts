@@ -73,9 +73,6 @@ export function* planSteps(request: PlanRequest): Steps<Plan> {
   const receivers = layout.brokers.filter(
     ({ id, stance }) => stance === 'open' && (upTo !== 'safety' || newcomers.includes(id)),
   );
-  // A broker that only follows may have been drained.
-  for (const broker of upTo === 'safety' ? layout.brokers : [])
-    broker.takesLeaders = broker.leaders > 0 || broker.partitions.size === 0 || receivers.includes(broker);
   const scope = { receivers: new Set(receivers), keepsPlaces: upTo === 'missing' };
   yield* completeReplicas(layout, replicationFactor);
   for (let count = -1; count !== layout.changeCount; ) {
