@@ -4,7 +4,8 @@ import { deleteTopics } from '../../client/admin/topics.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { Producer } from '../../client/producer/producer.ts';
 import { TransactionalProducer } from '../../client/transaction/transactional_producer.ts';
-import { failed } from '../../model/failure.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { type Failure, failed } from '../../model/failure.ts';
 import { asOffset, asPartitionIndex } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
 import { ClientMachine } from '../workload/client_machine.ts';
@@ -18,6 +19,7 @@ const CONFIGS = { 'internal.segment.bytes': '1000000', 'file.delete.delay.ms': '
 const PRODUCER = { lingerMs: 0, maxBlockMs: 10_000, deliveryTimeoutMs: 10_000 };
 const MAX_FOREIGN_MS = 3_000;
 const COMMITS_WITHIN_MS = 2_000;
+const TRIM_ATTEMPTS = 5;
 const RESUMES_WITHIN_MS = 30_000;
 
 /**
@@ -134,17 +136,24 @@ class Flood {
     const [client, topic] = [this.#client, this.#topic];
     const ways = [
       () => deleteTopics(client, [topic]),
-      () =>
-        deleteRecords(
-          client,
-          PARTITIONS.map(partition => ({ topic, partition, offset: asOffset(-1n) })),
-        ),
+      () => this.#trim(),
       () =>
         alterConfigs(client, { type: 'topic', name: topic }, [
           { key: 'retention.bytes', operation: 'set', value: '500000' },
         ]),
     ];
     this.#demand('a deletion on full disks', await ways[this.#context.random.below(ways.length)]!());
+  }
+
+  /** A trim asks each leader once, and the leaders change while disks fill. */
+  async #trim(): Promise<Failure | undefined> {
+    const points = PARTITIONS.map(partition => ({ topic: this.#topic, partition, offset: asOffset(-1n) }));
+    for (let attempt = 1; ; attempt++) {
+      const failure = [...(await deleteRecords(this.#client, points)).values()].find(failed);
+      if (failure?.code !== Errors.NOT_LEADER_OR_FOLLOWER || attempt === TRIM_ATTEMPTS) return failure;
+      await wait(this.#machine.clock, 100);
+      await this.#client.refreshMetadata();
+    }
   }
 
   get #isStable(): boolean {
