@@ -1,5 +1,12 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { ClusterClient } from '../../src/client/cluster_client.ts';
+import { Errors } from '../../src/model/error_codes.ts';
+import { Failure } from '../../src/model/failure.ts';
 import { planMerge } from '../../src/registry/merge/plan_merge.ts';
 import { versionRecord } from '../../src/registry/registry_records.ts';
 import { RegistryState, referredSubject, type Version } from '../../src/registry/registry_state.ts';
@@ -288,4 +295,54 @@ test('an import copies the modes of subjects and aliases, and can run again', as
     ],
     [{ mode: 'READONLY' }, { mode: 'READWRITE' }, 1],
   );
+});
+
+/** A cluster whose restore point has two versions of a subject, and the topic `orders`. */
+async function withBackup(context: TestContext) {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-merge-'));
+  const url = pathToFileURL(folder).href;
+  const { api, cluster } = await startRegistry(context, {
+    settings: { 'backup.url': url, 'backup.interval.ms': 250 },
+  });
+  context.after(() => fs.rmSync(folder, { recursive: true }));
+  await api.register('s', A);
+  await api.register('s', B);
+  await succeeds(cluster, 'topic create orders -p 1 -r 1');
+  await cluster.until(
+    async () => (await command(cluster, `backup restore ${url} --topic orders --as copy`)).code === 0,
+  );
+  return { api, cluster, restore: `backup restore ${url} --at ${new Date().toISOString()} --execute` };
+}
+
+test('a restore brings back a version that was deleted permanently only if _schemas is named', async context => {
+  const { api, cluster, restore } = await withBackup(context);
+  await succeeds(cluster, 'topic delete orders --purge');
+  for (const query of ['', '?permanent=true']) await api.ok(`DELETE /subjects/s/versions/2${query}`);
+  assert.match(await succeeds(cluster, `${restore} --skip-existing`), /--topic _schemas adds them/);
+  assert.match(await succeeds(cluster, 'topic list'), /orders/);
+  assert.deepEqual(await api.ok('GET /subjects/s/versions'), [1]);
+  await succeeds(cluster, `${restore} --topic _schemas`);
+  assert.deepEqual(await api.ok('GET /subjects/s/versions'), [1, 2]);
+});
+
+test('with --skip-existing, a restore goes on with a warning if the cluster is too old to add schemas', async context => {
+  const { restore } = await withBackup(context);
+  const { api, cluster } = await startRegistry(context);
+  await api.register('s', A);
+  const { request } = ClusterClient.prototype;
+  const older = context.mock.method(
+    ClusterClient.prototype,
+    'request',
+    function (this: ClusterClient, ...args: Parameters<typeof request>) {
+      return Reflect.get(args[2], 'registryCall')
+        ? Promise.resolve(new Failure(Errors.INVALID_REQUEST, 'This broker does not answer the call'))
+        : request.apply(this, args);
+    },
+  );
+  assert.match((await command(cluster, restore)).stderr, /Cannot add the backup's schemas.*--skip-schemas/s);
+  assert.match(await succeeds(cluster, `${restore} --skip-existing`), /_schemas are not restored/);
+  assert.match(await succeeds(cluster, 'topic list'), /orders/);
+  older.mock.restore();
+  await succeeds(cluster, `${restore} --skip-existing`);
+  assert.deepEqual(await api.ok('GET /subjects/s/versions'), [1, 2]);
 });

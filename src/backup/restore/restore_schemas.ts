@@ -1,7 +1,7 @@
 /* A restore into a cluster that has schemas of its own. */
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { listed } from '../../model/counted.ts';
-import { Errors } from '../../model/error_codes.ts';
+import { Errors, isRetriable } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { MAX_RECORD_BYTES } from '../../model/limits.ts';
 import { SCHEMAS_TOPIC } from '../../model/topic_name.ts';
@@ -82,23 +82,36 @@ export async function planSchemas(
     takesAllSettings: false,
   });
   if (collisions.length > 0) return refusalOf(collisions);
-  if (isTaken) {
-    const isNamed = request.topics !== undefined;
-    // An empty change tells whether the topic takes schemas at all.
-    const refusal = await registryOf(client).adopt([]);
-    if (failed(refusal) && refusal.code === Errors.POLICY_VIOLATION)
-      return isNamed ? refusal : { isTaken, warnings: [...warnings, `${lacking} ${refusal.message}.`] };
-    if (isNamed && versions.length === 0)
+  const isNamed = request.topics !== undefined;
+  // If the backup is of this very topic, the versions that it lacks were probably deleted on purpose.
+  const isSameTopic = client.metadata.topic(SCHEMAS_TOPIC)?.topicId === source.id;
+  if (!isTaken || (isSameTopic && !isNamed)) {
+    if (versions.length > 0)
       warnings.push(
-        `The registry has all schemas of this restore point. If schemas were deleted, choose a time before that with --at.`,
+        `The registry lacks schemas of the backup, which the restored records may need. --topic ${SCHEMAS_TOPIC} adds them.`,
       );
-    return { isTaken, merge: { state, versionCount: versions.length }, warnings };
+    return { isTaken, warnings };
   }
-  if (versions.length > 0)
+  const refusal = await whyNoMerge(client, request.skipsExisting === true && versions.length > 0);
+  if (refusal !== undefined)
+    return isNamed ? refusal : { isTaken, warnings: [...warnings, `${lacking} ${refusal.message}.`] };
+  if (isNamed && versions.length === 0)
     warnings.push(
-      `The registry lacks schemas of the backup, which the restored records may need. --topic ${SCHEMAS_TOPIC} adds them.`,
+      `The registry has all schemas of this restore point. If schemas were deleted, choose a time before that with --at.`,
     );
-  return { isTaken, warnings };
+  return { isTaken, merge: { state, versionCount: versions.length }, warnings };
+}
+
+/**
+ * An empty change tells whether the topic takes schemas at all.
+ * @param isOptional whether other lasting refusals count too, such as that of an older release. Otherwise they stop the merge
+ */
+async function whyNoMerge(client: ClusterClient, isOptional: boolean): Promise<Failure | undefined> {
+  const answer = await registryOf(client).adopt([]);
+  if (!failed(answer)) return undefined;
+  return answer.code === Errors.POLICY_VIOLATION || (isOptional && !isRetriable(answer.code))
+    ? answer
+    : undefined;
 }
 
 function refusalOf(collisions: readonly Collision[]): Failure {

@@ -33,7 +33,7 @@ export function declareBackupRestore(backup: Command, session: Session): void {
       )
       .option(
         '--skip-existing',
-        'leave out topics that exist and groups that are in use, instead of stopping. Missing schemas are still added',
+        'leave out topics that exist and groups that are in use, instead of stopping. Schemas of another cluster are still added',
       ),
     async () =>
       asksFirst((await import('../actions/backup_restore.ts')).backupRestore, { question: 'Restore?' }),
