@@ -96,6 +96,11 @@ export class ClusterClient {
     return this.#keeper.lastFailure;
   }
 
+  /** Resolves when no known broker answers, and each bootstrap address leads to another cluster. */
+  get replaced(): Promise<Failure> {
+    return this.#keeper.replaced;
+  }
+
   /** Accepts the next cluster that answers, for a program that has replaced its cluster on purpose. */
   forgetCluster(): void {
     this.#gate.forgetCluster();

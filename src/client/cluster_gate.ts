@@ -16,6 +16,8 @@ export class ClusterGate implements ConnectionGate {
   readonly #entrances = new Map<number, Endpoint>();
   /** The brokers whose last connection did not open. The number of brokers bounds them. */
   readonly #unreached = new Set<number>();
+  /** The bootstrap addresses at which another cluster answered last. */
+  readonly #foreign = new Set<Endpoint>();
 
   constructor(bootstrapServers: readonly Endpoint[], clusterId: string | undefined) {
     this.#bootstrapServers = bootstrapServers;
@@ -25,6 +27,15 @@ export class ClusterGate implements ConnectionGate {
   /** Undefined until a broker has told it. */
   get clusterId(): string | undefined {
     return this.#clusterId;
+  }
+
+  /** Set while each bootstrap address leads to another cluster. */
+  get replacement(): Failure | undefined {
+    if (this.#foreign.size === 0 || this.#foreign.size < this.#bootstrapServers.length) return undefined;
+    return new Failure(
+      Errors.INCONSISTENT_CLUSTER_ID,
+      `The cluster ${this.#clusterId} is gone from ${this.#bootstrapServers.map(formatHostPort).join(', ')}, which now belongs to another cluster. To use that cluster, run the command again`,
+    );
   }
 
   forgetCluster(): void {
@@ -43,7 +54,13 @@ export class ClusterGate implements ConnectionGate {
     const { clusterId, formerClusterIds, nodeId } = found;
     const [address, own] = [formatHostPort(place), this.#clusterId];
     // A disaster recovery gives the same cluster a new id.
-    if (own !== undefined && clusterId !== undefined && clusterId !== own && !formerClusterIds.includes(own))
+    const isForeign =
+      own !== undefined && clusterId !== undefined && clusterId !== own && !formerClusterIds.includes(own);
+    for (const each of this.#bootstrapServers.filter(server => isSameAddress(server, place))) {
+      if (isForeign) this.#foreign.add(each);
+      else this.#foreign.delete(each);
+    }
+    if (isForeign)
       return refusal(`${address} belongs to the cluster ${clusterId}, not to ${own}, so no request was sent`);
     if (!isSameAddress(endpoint, place) && nodeId !== endpoint.nodeId)
       return refusal(`${address} does not lead to broker ${endpoint.nodeId} this time`);

@@ -53,6 +53,10 @@ export class MetadataKeeper {
   #next: Promise<Failure | undefined> | undefined;
   /** The last request that was sent. */
   #current: Promise<unknown> = Promise.resolve();
+  #reportReplaced: (failure: Failure) => void = () => {};
+  readonly replaced = new Promise<Failure>(resolve => {
+    this.#reportReplaced = resolve;
+  });
 
   constructor(options: MetadataKeeperOptions) {
     this.#options = options;
@@ -193,6 +197,8 @@ export class MetadataKeeper {
     }
     this.#failures++;
     this.lastFailure = failure;
+    const { replacement } = this.#options.gate;
+    if (replacement !== undefined) this.#reportReplaced(replacement);
     this.#notBeforeMs = clock.monotonicMs() + retryPauseMs(this.#failures, this.#options.timeouts, random);
     return failure;
   }

@@ -6,11 +6,15 @@ import net, { type AddressInfo } from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
+import type { CommandContext } from '../../src/cli/command_context.ts';
+import { defaultClientSettings } from '../../src/cli/connection/client_settings.ts';
 import { chooseUrls, needsHttps } from '../../src/cli/connection/service_choice.ts';
 import { serveHttp } from '../../src/cli/node/serve_http.ts';
+import { RegistryApi } from '../../src/cli/schema/registry_api.ts';
 import { certificatePemOf, makeIdentity, pemOf } from '../../src/cli/secure/certificates.ts';
 import { type Listen, OdradekNode } from '../../src/node/odradek_node.ts';
 import { parseHttpAddress } from '../../src/settings/address.ts';
+import { startCluster } from '../../src/testing/index.ts';
 import { run } from '../support/command_line.ts';
 import { RealBroker, realPorts } from '../support/real_broker.ts';
 
@@ -212,6 +216,32 @@ test('nothing falls back to this machine, however the cluster is named', async (
     await refusal(['schema', 'list', '-X', 'http.url=https://log1.invalid:9080']),
     /name neither the schema registry/,
   );
+});
+
+test('records use the default registry beside the default brokers, whichever console is named', async () => {
+  const settings = { ...defaultClientSettings(), http: { url: 'https://log1.invalid:9080' } };
+  const context = { settings: async () => settings } as unknown as CommandContext;
+  assert.ok((await RegistryApi.forRecords(context)) instanceof RegistryApi);
+});
+
+test('consume ends when another cluster has taken the address of its own', async context => {
+  for (const options of [[], ['-g', 'readers'], ['--share', 'queue']]) {
+    const first = await startCluster({ topics: ['orders'] });
+    const address = first.bootstrapServers;
+    await output(['config', 'set', 'group/queue', 'share.auto.offset.reset=earliest', '-B', address]);
+    await output(['produce', 'orders', '-B', address], { input: 'old\n' });
+    let hasRead = false;
+    const reading = refusal(['consume', 'orders', '--timeout-ms', '30000', ...options, '-B', address], {
+      interruptWhen(stdout: string) {
+        hasRead = stdout === 'old\n';
+        return false;
+      },
+    });
+    await first.until(() => hasRead).finally(() => first.stop());
+    const second = await startCluster({ port: Number(address.split(':')[1]), topics: ['orders'] });
+    context.after(() => second.stop());
+    assert.match(await reading, /now belongs to another cluster.*run the command again\s*$/s);
+  }
 });
 
 test("a remote broker's address must be as protected as the broker's connection", () => {

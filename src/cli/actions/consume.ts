@@ -96,9 +96,15 @@ export async function printRecords(
   if (failed(source)) return source;
   context.handleInterrupts();
   void context.interrupted.then(() => source.interrupt());
+  let replaced: Failure | undefined;
+  void client.replaced.then(failure => {
+    replaced = failure;
+    source.interrupt();
+    client.close();
+  });
   const printed = await readAll(context, source, { ...request, decoder }).finally(() => decoder?.close());
   const closed = await source.close();
-  return failed(closed) && !failed(printed) ? closed : printed;
+  return replaced ?? (failed(closed) && !failed(printed) ? closed : printed);
 }
 
 async function openDecoder(
@@ -108,7 +114,7 @@ async function openDecoder(
 ): Promise<RecordDecoder | Failure> {
   const { RegistryApi } = await import('../schema/registry_api.ts');
   const { RecordDecoder } = await import('../records/record_decoder.ts');
-  const api = await RegistryApi.open(context, {});
+  const api = await RegistryApi.forRecords(context);
   if (failed(api)) return api;
   const unions = plainUnions === true ? 'plain' : 'wrapped';
   return new RecordDecoder(api.schemas, ports.clock, unions, text => context.note(text));

@@ -26,11 +26,7 @@ export class RecordEncoder {
     topic: string,
     options: EncodingOptions,
   ): Promise<RecordEncoder | Failure> {
-    // For records, schema.registry.url counts also beside -B.
-    const api = await RegistryApi.open(
-      context,
-      options.registry === undefined ? {} : { registry: options.registry },
-    );
+    const api = await RegistryApi.forRecords(context, options.registry);
     if (failed(api)) return api;
     const encoder = new RecordEncoder();
     for (const part of ['key', 'value'] as const) {

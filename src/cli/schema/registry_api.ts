@@ -9,6 +9,7 @@ import { SchemaRegistry, type SchemaRegistryOptions } from '../../schema/schema_
 import { apiUrls } from '../../settings/parsers.ts';
 import { trustOnly } from '../../settings/tls_settings.ts';
 import type { CommandContext } from '../command_context.ts';
+import type { ClientSettings } from '../connection/client_settings.ts';
 import { findService } from '../connection/find_service.ts';
 import { type ClusterOptions, isUrlMeant, meansDefaults } from '../connection/service_choice.ts';
 import { Misuse } from '../exit_codes.ts';
@@ -64,7 +65,25 @@ export class RegistryApi {
   /** Opens the registry of `--registry`, of `schema.registry.url`, or else of the cluster that the client settings name. */
   static async open(context: CommandContext, options: RegistryOptions): Promise<RegistryApi | Failure> {
     const settings = await context.settings();
+    return failed(settings) ? settings : await RegistryApi.#open(context, settings, options);
+  }
+
+  /** Records go to the brokers, so the console's address names no cluster for them. `schema.registry.url` counts also beside `-B`. */
+  static async forRecords(context: CommandContext, registry?: string): Promise<RegistryApi | Failure> {
+    const settings = await context.settings();
     if (failed(settings)) return settings;
+    return await RegistryApi.#open(
+      context,
+      { ...settings, http: {} },
+      registry === undefined ? {} : { registry },
+    );
+  }
+
+  static async #open(
+    context: CommandContext,
+    settings: ClientSettings,
+    options: RegistryOptions,
+  ): Promise<RegistryApi | Failure> {
     const { registry } = settings;
     const own = {
       userInfo: registry.schemaRegistryBasicAuthUserInfo || undefined,

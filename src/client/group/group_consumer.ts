@@ -1,6 +1,7 @@
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { Timer } from '../../model/ports.ts';
+import { wait } from '../../model/wait.ts';
 import type { ClusterClient } from '../cluster_client.ts';
 import { type ConsumedRecord, Consumer, type PollOptions } from '../consumer/consumer.ts';
 import { partitionKey, type TopicPartition } from '../topic_partition.ts';
@@ -236,6 +237,8 @@ export class GroupConsumer {
     while (!hasLeft) {
       await this.#makeChange();
       if (!hasLeft) await this.#consumer.poll({ timeoutMs: 1_000, maxRecords: 0 });
+      // The polls of a closed client return at once, and would starve the member's timers.
+      if (this.#client.isClosed) await wait(this.#client.ports.clock, 1);
     }
     await left;
     this.#consumer.close();
