@@ -136,6 +136,8 @@ test('a file of offsets gives the same result however it was saved', async () =>
     fs.writeFileSync(file, `saved,0,1\n${row}\n`);
     assert.match((await tool(line)).stderr, /Line 2 .* is not TOPIC,PARTITION,OFFSET/, row);
   }
+  fs.writeFileSync(file, 'a;b,saved,0,1\na;b,saved,1,1,234\n');
+  assert.match((await tool(line)).stderr, /Line 2 .* is not/);
 });
 
 test('the tools for groups keep to their kind of group', async () => {

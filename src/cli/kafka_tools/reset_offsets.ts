@@ -150,8 +150,11 @@ function planInFile(file: string, names: readonly string[]): Plan | Misuse {
     const group = cell ?? names[0]!;
     rows.push({ group, topic, partition: asPartitionIndex(Number(partition)), offset: BigInt(offset!), at });
   }
-  // Among rows without a group, an offset such as 1,234 makes a row look like another group's.
-  const stray = omitsGroup && rows.find(({ group }) => !names.includes(group));
+  // An offset such as 1,234 shifts the cells, so that the row looks like another group's.
+  const stray = rows.find(
+    ({ group, topic }) =>
+      !names.includes(group) && (omitsGroup || (/[,;\t]/.test(group) && /^\d+$/.test(topic))),
+  );
   if (stray) return malformed(stray.at);
   if (!rows.some(({ group }) => names.includes(group)))
     return new Misuse(`${file} has no offsets of these groups`);
