@@ -297,7 +297,7 @@ test('an import copies the modes of subjects and aliases, and can run again', as
   );
 });
 
-/** A cluster whose restore point has two versions of a subject, and the topic `orders`. */
+/** A cluster whose restore point has two versions of a subject, a setting of another subject, and the topic `orders`. */
 async function withBackup(context: TestContext) {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-merge-'));
   const url = pathToFileURL(folder).href;
@@ -307,6 +307,7 @@ async function withBackup(context: TestContext) {
   context.after(() => fs.rmSync(folder, { recursive: true }));
   await api.register('s', A);
   await api.register('s', B);
+  await api.ok('PUT /config/t', { compatibility: 'FULL' });
   await succeeds(cluster, 'topic create orders -p 1 -r 1');
   await cluster.until(
     async () => (await command(cluster, `backup restore ${url} --topic orders --as copy`)).code === 0,
@@ -339,10 +340,14 @@ test('with --skip-existing, a restore goes on with a warning if the cluster is t
         : request.apply(this, args);
     },
   );
-  assert.match((await command(cluster, restore)).stderr, /Cannot add the backup's schemas.*--skip-schemas/s);
+  const plan = await command(cluster, restore.replace('--execute', '--dry-run'));
+  assert.match(plan.stderr, /release that can't merge schemas.*--skip-schemas/s);
   assert.match(await succeeds(cluster, `${restore} --skip-existing`), /_schemas are not restored/);
   assert.match(await succeeds(cluster, 'topic list'), /orders/);
+  // Now the cluster lacks only a setting.
+  await api.register('s', B);
+  assert.match(await succeeds(cluster, `${restore} --skip-existing`), /_schemas are not restored/);
   older.mock.restore();
   await succeeds(cluster, `${restore} --skip-existing`);
-  assert.deepEqual(await api.ok('GET /subjects/s/versions'), [1, 2]);
+  assert.equal((await api.ok('GET /config/t')).compatibilityLevel, 'FULL');
 });

@@ -77,7 +77,7 @@ export async function planSchemas(
       own.code,
       `The schema ids can't be compared. ${own.message}. To restore without that, add --skip-schemas`,
     );
-  const { collisions, versions } = await planMerge(own, state, {
+  const { collisions, settings, versions, withheld } = await planMerge(own, state, {
     clock: client.ports.clock,
     takesAllSettings: false,
   });
@@ -92,9 +92,13 @@ export async function planSchemas(
       );
     return { isTaken, warnings };
   }
-  const refusal = await whyNoMerge(client, request.skipsExisting === true && versions.length > 0);
-  if (refusal !== undefined)
-    return isNamed ? refusal : { isTaken, warnings: [...warnings, `${lacking} ${refusal.message}.`] };
+  const refusal = await whyNoMerge(client);
+  const isForeign = refusal?.code === Errors.POLICY_VIOLATION;
+  if (refusal !== undefined && (isForeign || versions.length + settings.length + withheld.length > 0)) {
+    if (!isNamed && (isForeign || request.skipsExisting === true))
+      return { isTaken, warnings: [...warnings, `${lacking} ${refusal.message}.`] };
+    return isForeign ? refusal : mergeFailure(refusal);
+  }
   if (isNamed && versions.length === 0)
     warnings.push(
       `The registry has all schemas of this restore point. If schemas were deleted, choose a time before that with --at.`,
@@ -102,17 +106,17 @@ export async function planSchemas(
   return { isTaken, merge: { state, versionCount: versions.length }, warnings };
 }
 
-/**
- * An empty change tells whether the topic takes schemas at all.
- * @param isOptional whether other lasting refusals count too, such as that of an older release. Otherwise they stop the merge
- */
-async function whyNoMerge(client: ClusterClient, isOptional: boolean): Promise<Failure | undefined> {
+/** An empty change tells whether the topic takes schemas at all. @returns a lasting refusal */
+async function whyNoMerge(client: ClusterClient): Promise<Failure | undefined> {
   const answer = await registryOf(client).adopt([]);
-  if (!failed(answer)) return undefined;
-  return answer.code === Errors.POLICY_VIOLATION || (isOptional && !isRetriable(answer.code))
-    ? answer
-    : undefined;
+  if (!failed(answer) || isRetriable(answer.code)) return undefined;
+  return answer.code === Errors.INVALID_REQUEST
+    ? new Failure(answer.code, "A broker runs an older release that can't merge schemas")
+    : answer;
 }
+
+const mergeFailure = ({ code, message }: Failure): Failure =>
+  new Failure(code, `Cannot add the backup's schemas: ${message}. To restore the rest, add --skip-schemas`);
 
 function refusalOf(collisions: readonly Collision[]): Failure {
   return new Failure(
@@ -128,11 +132,7 @@ export async function mergeSchemas(
   { takesAllSettings }: { readonly takesAllSettings: boolean },
 ): Promise<string[] | Failure> {
   const merged = await runMerge(registryOf(client), state, { clock: client.ports.clock, takesAllSettings });
-  if (failed(merged))
-    return new Failure(
-      merged.code,
-      `Cannot add the backup's schemas: ${merged.message}. To restore the rest, add --skip-schemas`,
-    );
+  if (failed(merged)) return mergeFailure(merged);
   if (merged.collisions.length > 0) return refusalOf(merged.collisions);
   const warnings = [...notesOnMerge(merged)];
   if (merged.withheld.length > 0)
