@@ -46,7 +46,7 @@ export interface NodePorts extends Omit<BrokerPorts, 'tokens'> {
   readonly listenRegistry?: Listen;
 }
 
-export interface NodeOptions extends Omit<BrokerOptions, 'handlers' | 'httpAddresses' | 'ports'> {
+export interface NodeOptions extends Omit<BrokerOptions, 'handlers' | 'ports'> {
   readonly ports: NodePorts;
   /** Replaces the API table, for hosts that watch requests or inject faults into them. */
   readonly handlers?: readonly ApiHandler[];
@@ -84,7 +84,7 @@ export class OdradekNode {
     const httpAddresses = (service: HttpService) =>
       service === 'console' ? this.httpAddresses : this.registryAddresses;
     this.broker = new Broker(
-      { ...options, handlers, httpAddresses, ports: this.#ports },
+      { httpAddresses, ...options, handlers, ports: this.#ports },
       (context, parts) => {
         const started = FEATURES.start(context, parts);
         this.#features = started.features;

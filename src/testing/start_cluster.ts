@@ -119,6 +119,7 @@ function build(
   const disks = new Map<number, SimulatedDisk>();
   const clock = new LiveClock(time, wallShift);
   const judge = new SchemaProcess({ clock });
+  const [web, registryServer] = [new ConsoleServer(), new ConsoleServer()];
   const nodes = ids.map(id => {
     if (data === undefined) disks.set(id, new SimulatedDisk({ time, random }));
     const folder = data === undefined ? FOLDER_IN_MEMORY : path.resolve(data, `broker-${id}`);
@@ -133,6 +134,7 @@ function build(
       judge,
       settings: port => nodeSettings(id, shape, { folder: folder.replaceAll('\\', '/'), port }),
       handlers: clock => traffic.handlers(id, clock, versions),
+      registryAddresses: () => registryServer.addresses,
       beforeEnd: node => traffic.stale.cutOff(traffic.connected([node], 'consumers')),
     });
   });
@@ -151,7 +153,6 @@ function build(
     unsettled: traffic.unsettled,
     partitionsOf: topic => newestImage(nodes)?.topics.byName(topic)?.partitions ?? [],
   });
-  const [web, registryServer] = [new ConsoleServer(), new ConsoleServer()];
   const handle = new TestCluster({
     web,
     registryServer,

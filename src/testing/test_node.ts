@@ -11,6 +11,7 @@ import { wait } from '../model/wait.ts';
 import { LastingNode } from '../node/lasting_node.ts';
 import type { OdradekNode } from '../node/odradek_node.ts';
 import type { SchemaJudge } from '../registry/schema_judge.ts';
+import type { HttpAddress } from '../settings/address.ts';
 import { type Configuration, loadConfiguration } from '../settings/configuration.ts';
 import { IDLE_PROCESS } from '../simulation/idle_process.ts';
 import { NO_ALERT_RECEIVERS } from '../simulation/no_alert_receivers.ts';
@@ -43,6 +44,8 @@ interface TestNodeOptions {
   /** The settings as `key=value`. @param port the port for clients; 0 for any free one */
   readonly settings: (port: number) => readonly string[];
   readonly handlers: (clock: LiveClock) => readonly ApiHandler[];
+  /** Where the cluster serves the registry of all nodes. */
+  readonly registryAddresses: () => readonly HttpAddress[];
   /** Called before a kill or a stop closes the connections. */
   readonly beforeEnd: (node: TestNode) => void;
 }
@@ -164,6 +167,8 @@ export class TestNode {
       get configuration() {
         return configuration;
       },
+      // The console's shared address is not told, because nodes would look for each other there.
+      httpAddresses: service => (service === 'registry' ? this.#options.registryAddresses() : []),
       ports: {
         clock,
         isClockExact: true,

@@ -218,6 +218,14 @@ test('nothing falls back to this machine, however the cluster is named', async (
   );
 });
 
+test('a cluster in memory tells where its registry is', async context => {
+  const cluster = await startCluster({ brokers: 3, schemaRegistry: true });
+  context.after(() => cluster.stop());
+  const brokers = ['-B', cluster.bootstrapServers];
+  await output(['schema', 'register', 'orders-value', schemaFile, ...brokers]);
+  assert.match(await output(['schema', 'list', ...brokers]), /orders-value/);
+});
+
 test('records use the default registry beside the default brokers, whichever console is named', async () => {
   const settings = { ...defaultClientSettings(), http: { url: 'https://log1.invalid:9080' } };
   const context = { settings: async () => settings } as unknown as CommandContext;

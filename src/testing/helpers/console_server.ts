@@ -1,10 +1,12 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
+import type { HttpAddress } from '../../settings/address.ts';
 import type { TestNode } from '../test_node.ts';
 
 /** The console or the schema registry of a cluster on loopback. Any running node answers, so the address outlives kills and restores. */
 export class ConsoleServer {
   url: string | undefined;
+  addresses: readonly HttpAddress[] = [];
   close = (): void => {};
 
   async open(nodes: readonly TestNode[], routes: 'httpApp' | 'registryApp'): Promise<void> {
@@ -22,7 +24,9 @@ export class ConsoleServer {
       ),
     );
     await once(server.listen(0, '127.0.0.1').unref(), 'listening');
-    this.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const { port } = server.address() as AddressInfo;
+    this.url = `http://127.0.0.1:${port}`;
+    this.addresses = [{ host: '127.0.0.1', port, isSecure: false }];
     this.close = () => server.close().closeAllConnections();
   }
 }
