@@ -26,8 +26,12 @@ async function loadSearch(bug: Mutant | undefined): Promise<typeof search> {
 
 const counts = { passed: 0, failed: 0 };
 for (const name of named.length > 0 ? named : Object.keys(SEARCHES)) {
-  const { bugs, [size]: bounds } = SEARCHES[name]!;
-  for (const bug of [undefined, ...bugs]) {
+  const { bugs, further = [], [size]: main } = SEARCHES[name]!;
+  const runs = [
+    ...[undefined, ...bugs].map(bug => ({ bug, bounds: main })),
+    ...(size === 'large' ? further : []).map(bounds => ({ bug: undefined, bounds })),
+  ];
+  for (const { bounds, bug } of runs) {
     const { states, violation } = (await loadSearch(bug))(bounds);
     const isRight = (violation === undefined) === (bug === undefined);
     counts[isRight ? 'passed' : 'failed']++;

@@ -1,4 +1,5 @@
 /* Visits every state within some bounds, breadth first, and checks the promises of `replica/PROTOCOL.md`. */
+import { createHash } from 'node:crypto';
 import { controllerSteps } from './controller_steps.ts';
 import { type Bounds, firstState, type Replica, type State } from './model.ts';
 import { commit, holdsWrites, replicaSteps } from './replica_steps.ts';
@@ -18,19 +19,26 @@ interface Visit {
   readonly step: string;
   /** The states that lead here without a further fault. */
   readonly sources: Visit[];
+  /** The state as JSON, until its steps are taken. The texts of all states would not fit into the heap. */
+  text: string;
 }
+
+const keyOf = (text: string): string => createHash('sha256').update(text).digest().toString('latin1', 0, 16);
 
 /** @throws if the bounds allow too many states */
 export function search(bounds: Bounds): SearchResult {
+  const first = JSON.stringify(firstState(bounds));
   const visits = new Map<string, Visit>([
-    [JSON.stringify(firstState(bounds)), { from: undefined, step: '', sources: [] }],
+    [keyOf(first), { from: undefined, step: '', sources: [], text: first }],
   ]);
   const recovering = new Set<Visit>();
   const broken = (promise: string, visit: Visit) => ({
     states: visits.size,
     violation: [`${promise}:`, ...pathTo(visit)].join('\n    '),
   });
-  for (const [text, visit] of visits) {
+  for (const visit of visits.values()) {
+    const { text } = visit;
+    visit.text = '';
     const state: State = JSON.parse(text);
     if (takesWrites(state, bounds)) recovering.add(visit);
     for (const { costs, name, take } of [...replicaSteps(state, bounds), ...controllerSteps(state, bounds)]) {
@@ -39,12 +47,12 @@ export function search(bounds: Bounds): SearchResult {
       if (costs !== undefined) next.left[costs]--;
       const finding = take(next);
       commit(next, bounds);
-      const reached = { from: visit, step: name, sources: [] };
+      const reached = { from: visit, step: name, sources: [], text: JSON.stringify(next) };
       const promise = typeof finding === 'string' ? finding : brokenPromise(next, bounds);
       if (promise !== undefined) return broken(promise, reached);
-      const nextText = JSON.stringify(next);
-      if (!visits.has(nextText)) visits.set(nextText, reached);
-      if (costs === undefined) visits.get(nextText)!.sources.push(visit);
+      const key = keyOf(reached.text);
+      if (!visits.has(key)) visits.set(key, reached);
+      if (costs === undefined) visits.get(key)!.sources.push(visit);
     }
     if (visits.size > MAX_STATES)
       throw new Error(`The search has more than ${MAX_STATES} states: lower its bounds`);

@@ -5,6 +5,8 @@ import type { Bounds } from './model.ts';
 interface Search {
   readonly small: Bounds;
   readonly large: Bounds;
+  /** Searched with the large bounds, without bugs. Bounds that include all of them have too many states. */
+  readonly further?: readonly Bounds[];
   /** Each of the two bounds finds each bug. */
   readonly bugs: readonly Mutant[];
 }
@@ -94,7 +96,12 @@ export const SEARCHES: Readonly<Record<string, Search>> = {
   },
   handovers: {
     small: { minIsr: 2, records: 2, delays: 1, handovers: 1 },
-    large: { minIsr: 2, records: 2, kills: 1, delays: 1, shrinks: 1, handovers: 1 },
+    large: { minIsr: 2, records: 2, kills: 1, delays: 1, handovers: 1 },
+    further: [
+      { minIsr: 2, records: 2, delays: 1, shrinks: 1, handovers: 1 },
+      { minIsr: 2, records: 2, kills: 1, shrinks: 1, handovers: 1 },
+      { minIsr: 2, records: 1, kills: 1, delays: 1, shrinks: 1, handovers: 1 },
+    ],
     bugs: [
       {
         name: 'pause-awaits-nothing',
