@@ -103,6 +103,7 @@ for (const name of [
   'last/kill/metadata/partition.metadata/flipped',
   'last/stop/metadata/quorum-state/cut',
   'last/stop/partition/folder/removed',
+  'single/kill/root/meta.properties/flipped',
   'last/stop/root/log-start-offset-checkpoint/flipped',
   'last/kill/second/.incomplete/removed',
   'preferred/kill/second/repair.ready/.log/active/cut',

@@ -28,6 +28,10 @@ export class SampleReader {
     this.#requests = new LeaderRequests(cluster, this.#client);
   }
 
+  forgetCluster(): void {
+    this.#client.forgetCluster();
+  }
+
   /** Reads everything that was acknowledged until now. */
   startPass(errand: Errand, { isThorough }: { readonly isThorough: boolean }): void {
     const cluster = this.#cluster;

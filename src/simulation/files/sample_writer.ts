@@ -41,6 +41,10 @@ export class SampleWriter {
     this.#producer = new Producer(this.#client, PRODUCER);
   }
 
+  forgetCluster(): void {
+    this.#client.forgetCluster();
+  }
+
   close(): void {
     this.#client.close();
   }

@@ -49,6 +49,8 @@ export class SingleTrial {
       await scene.takeDownLater(this.#plan.random);
     }
     this.#hasRefused = false;
+    // A single node has no second copy of its cluster id, so it takes a changed id for its own.
+    if (this.#damages.some(({ path }) => path.endsWith('/meta.properties'))) scene.forgetCluster();
     victim.start();
     await world.runUntil(() => victim.isServing || this.#hasRefused, 2 * SETTLE_MS);
     if (!victim.isServing && this.#plan.refusal !== undefined) return;

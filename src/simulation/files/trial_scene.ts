@@ -73,6 +73,13 @@ export class TrialScene {
     this.#writer = new SampleWriter(this.cluster, this.promises);
   }
 
+  /** Lets the clients accept another cluster id, as Kafka's clients do. */
+  forgetCluster(): void {
+    this.cluster.admin.forgetCluster();
+    this.#reader.forgetCluster();
+    this.#writer.forgetCluster();
+  }
+
   /** A victim that votes has the same role in the quorum as in the partitions. */
   async #chooseController(): Promise<void> {
     const { cluster, setting } = this;
