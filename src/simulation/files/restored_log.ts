@@ -56,10 +56,9 @@ export class RestoredLog {
       ?.offset;
   }
 
-  /** The first offset that a new record has got, although a file shows that it was in use. */
-  get reused(): bigint | undefined {
-    return this.#log.records.find(each => each.offset < this.knownEnd && !this.#written.includes(each))
-      ?.offset;
+  /** The new records that were acknowledged with an offset, although a file shows that it was in use. */
+  get reusing(): WrittenRecord[] {
+    return this.#log.records.filter(each => each.offset < this.knownEnd && !this.#written.includes(each));
   }
 
   get #missed(): WrittenRecord[] {

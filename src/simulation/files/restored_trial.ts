@@ -11,6 +11,7 @@ import { CANNOT_KNOW, isInvalidBatch, isOfTransactionInDoubt, lacksJournal } fro
 import { recreate } from './interludes.ts';
 import { allowOutvotedCopy } from './outvoted_copy.ts';
 import { configure } from './prepared_disks.ts';
+import type { WrittenRecord } from './promises.ts';
 import { RestoredLog } from './restored_log.ts';
 import { firstOf, type SampleCluster } from './sample_cluster.ts';
 import { isCompacted } from './sample_reader.ts';
@@ -70,7 +71,9 @@ export class RestoredTrial {
     ];
     for (const { kind, text } of findings)
       if (kind !== 'missing') this.#violations.push(`After accept-loss, ${kind}: ${text}`);
-    for (const { knownEnd, name, reused, withheld } of this.#logs) {
+    for (const log of this.#logs) {
+      const { knownEnd, name, withheld } = log;
+      const reused = await this.#firstReused(log);
       if (!this.#inDoubt.includes(name))
         this.#deny(withheld, `After accept-loss, ${name} does not serve what a copy holds`);
       this.#deny(reused, `${name} is known to have reached ${knownEnd}, but uses offsets again`);
@@ -83,6 +86,22 @@ export class RestoredTrial {
     const equal = cluster.topicNames.filter(topic => !mayDiffer(topic));
     await cluster.until(() => findDifference(cluster, equal), { everyMs: MAINTENANCE_MS });
     await this.#judgeRetention(restoredMs);
+  }
+
+  /**
+   * In a transaction that is in doubt, a producer may get an epoch again. The leader then takes its batch for the retry of an old
+   * batch, and answers with the old offsets. That is a wrong outcome, but no replica stores new records there.
+   */
+  async #firstReused({ name, reusing }: RestoredLog): Promise<bigint | undefined> {
+    if (reusing.length === 0 || !this.#inDoubt.includes(name)) return reusing[0]?.offset;
+    const topic = { name, id: this.#cluster.idOf(name), sharesName: false };
+    const logs = await this.#cluster.run(
+      'a read',
+      Promise.all(this.#scene.victims.map(({ disk }) => readCopiedLog(disk.copy(), topic))),
+    );
+    const isStored = ({ offset, timestamp }: WrittenRecord) =>
+      logs.some(({ held }) => held.get(offset) === timestamp);
+    return reusing.find(isStored)?.offset;
   }
 
   #deny(offset: bigint | undefined, text: string): void {
