@@ -10,6 +10,7 @@ import {
   claimLoss,
   fileTrials,
   forgetEnds,
+  forgetPayments,
   forgeValue,
   removeSegment,
   silenceAlerts,
@@ -83,6 +84,12 @@ const PLANTED: readonly (readonly [trial: string, fault: string, Plant, RegExp])
   [OLDER_FOLDER, 'a silent loss', silenceAlerts, /Not reported .* plain1 lacks/],
   [OLDER_FOLDER, 'discarded records', ({ victim }) => removeSegment(victim), /plain1 does not serve/],
   [OLDER_FOLDER, 'reused offsets', ({ victim }) => forgetEnds(victim), /plain1 .* uses offsets again/],
+  [
+    'single/kill/action/live-copy/sorted/plain',
+    'reused offsets of transactions',
+    ({ victim }) => forgetPayments(victim),
+    /payments1 .* uses offsets again/,
+  ],
   [OLDER_FOLDERS, 'unnamed offsets', silenceAlerts, /No alert names the lost end of plain1/],
   [OLDER_FOLDERS, 'unserved records', ({ world }) => world.nodes.forEach(removeSegment), /plain1 lack only/],
 ];

@@ -49,6 +49,26 @@ export function forgetEnds({ disk }: WorldNode): void {
   );
 }
 
+/** Removes the last two segments of `payments1`, and the files that show that they existed. */
+export function forgetPayments({ disk }: WorldNode): void {
+  const folder = '/data/payments1-0';
+  const stems = segmentFilesOf(disk, folder)
+    .slice(-2)
+    .map(({ baseOffset }) => String(baseOffset).padStart(20, '0'));
+  const showsEnds = /^\.(inventory|journal|synced)|^(recovery-point|replication)-offset-checkpoint$/;
+  const isGone = (name: string) => showsEnds.test(name) || stems.some(stem => name.startsWith(stem));
+  inflict(
+    disk,
+    ['/data', folder].map(path => ({
+      path,
+      text: 'without its ends',
+      apply: mount => {
+        for (const name of mount.list(path).filter(isGone)) mount.remove(`${path}/${name}`);
+      },
+    })),
+  );
+}
+
 /** Removes the second segment of `plain1`. */
 export function removeSegment({ disk }: WorldNode): void {
   const path = `${FOLDER}/${String(segmentFilesOf(disk, FOLDER)[1]!.baseOffset).padStart(20, '0')}.log`;

@@ -126,7 +126,7 @@ export const CANNOT_KNOW = {
   longerReplicas: isLiveCopy,
   /**
    * The coordinator and the partition may disagree about a transaction and its producer's epoch. So a transaction may hang, or have the
-   * wrong outcome ({@link isOfTransactionInDoubt}).
+   * wrong outcome ({@link isOfTransactionInDoubt}), and a new batch may be taken for the retry of an old batch.
    */
   transactions: hasSeveralEnds,
   /**

@@ -90,7 +90,7 @@ export class RestoredTrial {
 
   /**
    * In a transaction that is in doubt, a producer may get an epoch again. The leader then takes its batch for the retry of an old
-   * batch, and answers with the old offsets. That is a wrong outcome, but no replica stores new records there.
+   * batch, and answers with the old offsets. That is a wrong outcome, but the offsets keep their old records.
    */
   async #firstReused({ name, reusing }: RestoredLog): Promise<bigint | undefined> {
     if (reusing.length === 0 || !this.#inDoubt.includes(name)) return reusing[0]?.offset;
@@ -99,9 +99,9 @@ export class RestoredTrial {
       'a read',
       Promise.all(this.#scene.victims.map(({ disk }) => readCopiedLog(disk.copy(), topic))),
     );
-    const isStored = ({ offset, timestamp }: WrittenRecord) =>
-      logs.some(({ held }) => held.get(offset) === timestamp);
-    return reusing.find(isStored)?.offset;
+    const isTakenForRetry = ({ offset, timestamp }: WrittenRecord) =>
+      logs.some(({ held }) => held.has(offset)) && logs.every(({ held }) => held.get(offset) !== timestamp);
+    return reusing.find(record => !isTakenForRetry(record))?.offset;
   }
 
   #deny(offset: bigint | undefined, text: string): void {

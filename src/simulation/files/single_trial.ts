@@ -50,7 +50,10 @@ export class SingleTrial {
     }
     this.#hasRefused = false;
     // A single node has no second copy of its cluster id, so it takes a changed id for its own.
-    if (this.#damages.some(({ path }) => path.endsWith('/meta.properties'))) scene.forgetCluster();
+    if (
+      this.#damages.some(({ path, text }) => path.endsWith('/meta.properties') && text.startsWith('flipped'))
+    )
+      scene.forgetCluster();
     victim.start();
     await world.runUntil(() => victim.isServing || this.#hasRefused, 2 * SETTLE_MS);
     if (!victim.isServing && this.#plan.refusal !== undefined) return;
