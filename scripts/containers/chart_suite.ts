@@ -53,8 +53,14 @@ function askRegistry(
   return podman('run', '--rm', `--network=${NETWORK}`, IMAGE, 'sh', '-c', trust, program);
 }
 
-/** By default a throttle lets the bytes of ten seconds pass at once, which is more than the backlog of a restart. */
-const SHORT_BURSTS = 'config.replication\\.quota\\.window\\.num=2';
+/**
+ * By default a throttle lets the bytes of ten seconds pass at once, and it never holds up the first fetch, which takes 1 MiB
+ * of each partition. Each is more than the backlog of a restart.
+ */
+const SHORT_BURSTS = [
+  'config.replication\\.quota\\.window\\.num=2',
+  'config.replica\\.fetch\\.max\\.bytes=100000',
+];
 
 /** Installs or upgrades without the pause between pods, so that only the probe protects writes. */
 async function deploy(...values: string[]): Promise<void> {
@@ -62,7 +68,7 @@ async function deploy(...values: string[]): Promise<void> {
     'upgrade --install',
     'minReadySeconds=0',
     'schemaRegistry.enabled=true',
-    SHORT_BURSTS,
+    ...SHORT_BURSTS,
     ...values,
   );
   await eventually(async () => {

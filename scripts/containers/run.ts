@@ -32,7 +32,7 @@ const suites = command.args.length > 0 ? command.args : Object.keys(PROGRAMS);
 const needed = ['podman', 'runc', 'busybox', 'helm', 'ip', ...suites.flatMap(suite => PROGRAMS[suite]!)];
 const missing = needed.filter(name => spawnSync('which', [name]).status !== 0);
 if (process.getuid?.() !== 0) missing.push('the user root');
-// The base image is made of this Node. An older one waits for the name server when it exits.
+// The base image is made of this Node. Node 20 waits for the name server when it exits.
 if (Number.parseInt(process.versions.node, 10) < 24) missing.push('Node 24, as in the image');
 if (missing.length > 0) command.error(`These tests need ${missing.join(', ')}: see CONTRIBUTING.md`);
 
