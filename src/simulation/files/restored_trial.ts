@@ -95,12 +95,14 @@ export class RestoredTrial {
   async #firstReused({ name, reusing }: RestoredLog): Promise<bigint | undefined> {
     if (reusing.length === 0 || !this.#inDoubt.includes(name)) return reusing[0]?.offset;
     const topic = { name, id: this.#cluster.idOf(name), sharesName: false };
-    const logs = await this.#cluster.run(
-      'a read',
-      Promise.all(this.#scene.victims.map(({ disk }) => readCopiedLog(disk.copy(), topic))),
-    );
-    const isTakenForRetry = ({ offset, timestamp }: WrittenRecord) =>
-      logs.some(({ held }) => held.has(offset)) && logs.every(({ held }) => held.get(offset) !== timestamp);
+    const read = (disks: readonly SimulatedDisk[]) =>
+      this.#cluster.run('a read', Promise.all(disks.map(disk => readCopiedLog(disk, topic))));
+    const logs = await read(this.#scene.victims.map(({ disk }) => disk.copy()));
+    const copies = await read(this.#copies);
+    const isTakenForRetry = ({ offset }: WrittenRecord) => {
+      const stored = logs.flatMap(({ held }) => held.get(offset) ?? []);
+      return stored.length > 0 && stored.every(time => copies.some(({ held }) => held.get(offset) === time));
+    };
     return reusing.find(record => !isTakenForRetry(record))?.offset;
   }
 
