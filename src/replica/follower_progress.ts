@@ -54,8 +54,6 @@ export class FollowerProgress {
   #endOffset = UNKNOWN_OFFSET;
   #logStartOffset = UNKNOWN_OFFSET;
   #brokerEpoch: BrokerEpoch | undefined;
-  /** The time of the first fetch with that broker epoch. */
-  #firstFetchMs = NEVER;
   /** The connection of the last fetch. Requests on other connections may be older than that fetch. */
   #connectionId: string | undefined;
   #lastFetchMs = NEVER;
@@ -115,11 +113,6 @@ export class FollowerProgress {
     return Math.max(this.#fetchBeforeMs, this.#electedMs, this.#idle?.fetchBeforeMs ?? NEVER);
   }
 
-  /** Whether it has not been caught up since it began to fetch from this leader, or since its broker restarted. */
-  get hasBacklog(): boolean {
-    return this.lastCaughtUpMs < this.#firstFetchMs;
-  }
-
   get isIdle(): boolean {
     return this.#idle !== undefined;
   }
@@ -171,7 +164,6 @@ export class FollowerProgress {
     this.#caughtUp(fetchOffset >= leaderEnd ? nowMs : paceMs, fetchOffset);
     this.#connectionId = connectionId;
     this.#logStartOffset = logStartOffset;
-    if (brokerEpoch !== this.#brokerEpoch) this.#firstFetchMs = nowMs;
     this.#brokerEpoch = brokerEpoch;
     this.#leaderEndThen = leaderEnd;
     this.#fetchBeforeMs = this.#lastFetchMs;

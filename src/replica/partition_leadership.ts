@@ -233,8 +233,6 @@ export class PartitionLeadership {
     if (this.#options.cluster.fullReplicas(this.#state).includes(follower.id)) return false;
     // Neither is one that has stopped fetching, as after the failure of its log directory.
     if (follower.lastFetchMs <= Math.max(this.#shrunkAtMs, moment.nowMs - STALL_MS)) return false;
-    // Nor is one that was caught up only before a quick restart: writes would wait for its whole backlog.
-    if (follower.hasBacklog) return false;
     return this.#isCaughtUp(follower, moment) && this.#isEligible(follower, moment.minIsr);
   }
 

@@ -146,24 +146,6 @@ test('commits wait for a follower that is about to join, while it keeps up and i
   assert.equal(world.committed(), 30, 'the follower has not been caught up for too long');
 });
 
-test('commits do not wait for the backlog of a follower that has restarted', () => {
-  const world = new World([1, 2]);
-  world.nowMs = 10_000;
-  world.log = { end: 20 };
-  world.fetched(3, 20);
-  const step = (end: number, offset: number) => {
-    world.nowMs += MAX_LAG_MS / 10;
-    world.log = { end };
-    world.fetched(2, end);
-    world.fetched(3, offset, { epoch: 8n });
-    return world.committed();
-  };
-  world.cluster.epochs.set(3, 8n);
-  assert.equal(step(100, 20), 100, 'it was caught up only before its restart');
-  assert.equal(step(110, 60), 110);
-  assert.equal(step(120, 110), 110, 'it keeps pace again, and is about to join');
-});
-
 test('joining replicas count before the controller has answered, and leaving ones until it has', () => {
   const joining = new World([1, 2]);
   joining.nowMs = 10_000;
