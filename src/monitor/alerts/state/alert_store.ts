@@ -93,13 +93,19 @@ export class AlertStore {
     return await this.#change(SILENCES.key, Operation.subtract, found.element);
   }
 
-  async saveMemory(memory: AlertMemory, node = WHOLE_CLUSTER): Promise<Failure | undefined> {
+  /** @returns the stored text */
+  async saveMemory(memory: AlertMemory, node = WHOLE_CLUSTER): Promise<string | Failure> {
     const text = STATE.encode(memory);
     if (text === undefined)
       return new Failure(Errors.INVALID_CONFIG, `The state of alerts is too large for ${STATE.key}`);
-    return text === STATE.text(this.#configs, node)
-      ? undefined
-      : await this.#change(STATE.key, Operation.set, text, node);
+    if (text === STATE.text(this.#configs, node)) return text;
+    return (await this.#change(STATE.key, Operation.set, text, node)) ?? text;
+  }
+
+  /** Whether another state is stored than the one for which {@link saveMemory} returned `text`. */
+  hasOtherMemory(text: string, node = WHOLE_CLUSTER): boolean {
+    const stored = STATE.text(this.#configs, node);
+    return stored !== '' && stored !== text;
   }
 
   async forgetMemory(node: string): Promise<Failure | undefined> {

@@ -1,3 +1,4 @@
+import { failed } from '../../../model/failure.ts';
 import type { Clock, Logger } from '../../../model/ports.ts';
 import type { AlertStore } from './alert_store.ts';
 import type { AlertMemory } from './stored_state.ts';
@@ -19,7 +20,7 @@ export class MemoryKeeper {
   #isSaving = false;
   #savedMs = Number.NEGATIVE_INFINITY;
   /** The state that was written last, to write only changes. */
-  #saved = { told: '', alerts: '' };
+  #saved = { told: '', alerts: '', text: '' };
   #hasWarned = false;
 
   constructor(options: MemoryKeeperOptions) {
@@ -44,7 +45,9 @@ export class MemoryKeeper {
       alerts: JSON.stringify(states),
     };
     const isNews = now.told !== this.#saved.told;
-    if (this.#isSaving || (!isNews && now.alerts === this.#saved.alerts)) return;
+    // A request that has timed out, or that an earlier process sent, can reach the controller after a later request.
+    const isStored = now.alerts === this.#saved.alerts && !store.hasOtherMemory(this.#saved.text, nodeId);
+    if (this.#isSaving || (!isNews && isStored)) return;
     const nowMs = clock.monotonicMs();
     if (!isNews && nowMs - this.#savedMs < SAVE_INTERVAL_MS) return;
     const isEmpty = alerts.length + told.length + telling.length === 0;
@@ -52,13 +55,13 @@ export class MemoryKeeper {
     if (isEmpty && nodeId === undefined && this.memory === undefined) return;
     this.#isSaving = true;
     this.#savedMs = nowMs;
-    const failure = await store.saveMemory(memory, nodeId);
+    const text = await store.saveMemory(memory, nodeId);
     this.#isSaving = false;
-    if (failure === undefined) this.#saved = now;
+    if (!failed(text)) this.#saved = { ...now, text };
     else if (!this.#hasWarned)
       logger.warn('The state of alerts was not stored: notifications may be repeated', {
-        error: failure.message,
+        error: text.message,
       });
-    this.#hasWarned = failure !== undefined;
+    this.#hasWarned = failed(text);
   }
 }
