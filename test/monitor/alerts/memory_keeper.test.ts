@@ -12,13 +12,13 @@ import { SimulatedTime } from '../../../src/simulation/simulated_time.ts';
 
 const NODE = '1';
 
-const memoryWith = (state: AlertState, foundMs = 0): AlertMemory => ({
-  alerts: [{ fingerprint: 'a', state, sinceMs: 0, foundMs } as Alert],
+const memoryWith = (state: AlertState, foundMs = 0, summary = ''): AlertMemory => ({
+  alerts: [{ fingerprint: 'a', state, sinceMs: 0, foundMs, annotations: { summary } } as unknown as Alert],
   told: [],
   telling: [],
 });
 
-/** The keeper of a node whose only alert is resolved, with a controller that takes every write. */
+/** The keeper of a node, with a controller that takes every write. */
 function keeperOfNode() {
   const time = new SimulatedTime();
   let settings = new Map<string, string>();
@@ -36,10 +36,10 @@ function keeperOfNode() {
   const logger = { warn: assert.fail } as unknown as Logger;
   const keeper = new MemoryKeeper({ clock: new SimulatedClock(time), logger, store, nodeId: NODE });
   /** @returns the number of writes */
-  const runForMinute = async (): Promise<number> => {
+  const runForMinute = async (memoryAt = (nowMs: number) => memoryWith('resolved', nowMs)) => {
     writes = 0;
     for (let second = 0; second < 60; second++) {
-      await keeper.save(memoryWith('resolved', time.nowMs));
+      await keeper.save(memoryAt(time.nowMs));
       await time.advance(1_000);
     }
     return writes;
@@ -60,4 +60,16 @@ test('a state that the controller has removed is not written again', async () =>
   await runForMinute();
   await store.forgetMemory(NODE);
   assert.equal(await runForMinute(), 0);
+});
+
+test('a changing figure in the text of an alert is written once a minute', async () => {
+  const { runForMinute, store } = keeperOfNode();
+  const changing = (nowMs: number) => memoryWith('firing', nowMs, `for ${nowMs / 1000} s`);
+  for (const seconds of [0, 60, 120]) {
+    assert.equal(await runForMinute(changing), 1);
+    assert.equal(store.memory(NODE)?.alerts[0]?.annotations['summary'], `for ${seconds} s`);
+  }
+  const steady = (nowMs: number) => memoryWith('firing', nowMs, 'steady');
+  assert.equal(await runForMinute(steady), 1);
+  assert.equal(await runForMinute(steady), 0);
 });
