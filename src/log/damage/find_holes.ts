@@ -167,7 +167,11 @@ class HoleSearch {
         const offset = baseOffsetAt(bytes, at);
         if (offset <= this.#offset || offset >= limitOffset) continue;
         const batch = await this.#batchAt(start + at);
-        if (batch !== undefined) return batch;
+        if (batch === undefined) continue;
+        // No batch before it confirms its offset. If it overlaps the next batch, either may have the wrong offset.
+        const next = await this.#batchAt(batch.endPosition);
+        const overlaps = next !== undefined && next.offset > this.#offset && next.offset < batch.endOffset;
+        return overlaps ? await this.#search(next.endPosition) : batch;
       }
       start += last + 1;
     }

@@ -25,9 +25,9 @@ const config = { segmentBytes: 700, indexIntervalBytes: 100 };
 const FIRST = '00000000000000000000.log';
 
 /** A stopped log with 12 batches in several segments and three leader epochs. */
-async function stopped(isClean: boolean) {
+async function stopped(isClean: boolean, { segmentBytes } = config) {
   const world = new LogWorld();
-  const log = await world.open({ config });
+  const log = await world.open({ config: { ...config, segmentBytes } });
   for (let index = 0; index < 12; index++) {
     append(log, batchOf(`v${index}`, { count: 2, valueBytes: 30 }), asLeaderEpoch(Math.floor(index / 5)));
     await world.durable(log);
@@ -92,6 +92,20 @@ for (const isClean of [true, false]) {
     }
   });
 }
+
+test('a raised offset right after a damaged batch does not cost the rest of the log', async () => {
+  const oneSegment = { ...config, segmentBytes: 10_000 };
+  for (const byte of [0, 70]) {
+    const { world, batches } = await stopped(false, oneSegment);
+    flip(world, batches[2]!, byte);
+    flip(world, batches[3]!, 6);
+    const log = await world.open({ config: oneSegment });
+    assert.equal(log.endOffset, 24n, `byte ${byte}`);
+    const holes = log.damage.places.map(({ hole }) => [hole.offset, hole.endOffset]);
+    assert.deepEqual(holes, [[4n, 10n]], 'the batch that the raised one overlaps is in doubt too');
+    assert.deepEqual(await readable(world, log, 10n), bytesOf(batches.slice(5)));
+  }
+});
 
 test('lost batches are kept in a file and skipped, and stay known after a restart', async () => {
   const { world, batches } = await stopped(false);
