@@ -4,6 +4,7 @@ import { checkBrokerRules } from './broker_rules.ts';
 import { type ResolvedListeners, resolveListeners } from './listeners.ts';
 import { ownControllerSecurity } from './own_controller_security.ts';
 import { checkRoles, isQuorumConfigured } from './role_rules.ts';
+import { STORAGE_KEYS, type StorageKey } from './storage.ts';
 import { TLS_SETTINGS } from './tables/tls.ts';
 import { BROKER_SETTINGS, type BrokerSettingName, camelCase, type Typed, type Values } from './tables.ts';
 import { type Problem, type Properties, readValues } from './values.ts';
@@ -86,7 +87,7 @@ interface ResolvedSettings extends ResolvedListeners {
  * `unused` in their table are missing here. Remove the `unused` when you implement one.
  */
 export interface BrokerSettings
-  extends Typed<typeof BROKER_SETTINGS, (typeof REPLACED)[number] | keyof typeof TLS_SETTINGS>,
+  extends Typed<typeof BROKER_SETTINGS, (typeof REPLACED)[number] | keyof typeof TLS_SETTINGS | StorageKey>,
     ResolvedSettings {}
 
 export interface ResolvedBroker {
@@ -101,8 +102,12 @@ export interface ResolvedBroker {
   readonly problems: readonly Problem[];
 }
 
-/** Each listener has its own values of `ssl.*`. */
-const REPLACED_NAMES: ReadonlySet<string> = new Set([...REPLACED, ...Object.keys(TLS_SETTINGS)]);
+/** Each listener has its own values of `ssl.*`. Storage is read from the metadata. */
+const REPLACED_NAMES: ReadonlySet<string> = new Set([
+  ...REPLACED,
+  ...Object.keys(TLS_SETTINGS),
+  ...Object.values(STORAGE_KEYS),
+]);
 
 const TYPED_NAMES = Object.values(BROKER_SETTINGS)
   .filter(({ name, unused }) => unused === undefined && !REPLACED_NAMES.has(name))

@@ -4,6 +4,7 @@ import { type BrokerSettings, type ResolvedBroker, resolveBrokerSettings } from 
 import { checkBrokerChange } from './check_changes.ts';
 import type { Configuration } from './configuration.ts';
 import { movedController } from './listeners.ts';
+import { isStorage } from './storage.ts';
 import { namesOfSameThing } from './synonyms.ts';
 import type { Properties } from './values.ts';
 
@@ -48,7 +49,7 @@ export class DynamicSettings {
     this.#resolved = configuration;
   }
 
-  /** The current settings. The object changes only when a setting does. */
+  /** The current settings, without storage. The object changes only when they do: tokens and certificates are cached by it. */
   get current(): BrokerSettings {
     return this.#resolved.settings;
   }
@@ -86,8 +87,8 @@ export class DynamicSettings {
       resolved = this.#resolve(next);
     }
     const previous = this.current;
+    this.#resolved = differInStorageOnly(this.#layers, next) ? { ...resolved, settings: previous } : resolved;
     this.#layers = next;
-    this.#resolved = resolved;
     this.#tell(previous);
     return leftOut;
   }
@@ -138,6 +139,15 @@ function allowed(layer: Properties, scope: string, leftOut: string[]): Propertie
     else leftOut.push(refused.message);
   }
   return kept;
+}
+
+function differInStorageOnly(one: SettingLayers, other: SettingLayers): boolean {
+  const changed = (['broker', 'cluster'] as const).flatMap(layer =>
+    [...one[layer].keys(), ...other[layer].keys()].filter(
+      name => one[layer].get(name) !== other[layer].get(name),
+    ),
+  );
+  return changed.length > 0 && changed.every(isStorage);
 }
 
 function without(layer: Properties, names: readonly string[]): Properties {

@@ -39,7 +39,7 @@ export const TOPIC_STORAGE_KEYS = {
   wantedReplicas: 'recovery.replicas',
 } as const;
 
-type StorageKey = (typeof STORAGE_KEYS)[keyof typeof STORAGE_KEYS];
+export type StorageKey = (typeof STORAGE_KEYS)[keyof typeof STORAGE_KEYS];
 
 /** The owner of values that belong to no single node. Other owners are node ids. */
 export const WHOLE_CLUSTER = '';

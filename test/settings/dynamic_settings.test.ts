@@ -5,6 +5,7 @@ import type { BrokerSettings } from '../../src/settings/broker_settings.ts';
 import { loadConfiguration } from '../../src/settings/configuration.ts';
 import { DynamicSettings } from '../../src/settings/dynamic_settings.ts';
 import type { Table } from '../../src/settings/setting.ts';
+import { isStorage } from '../../src/settings/storage.ts';
 import { BROKER_SETTINGS } from '../../src/settings/tables.ts';
 import { topicSettings } from '../../src/settings/topic_settings.ts';
 
@@ -36,6 +37,21 @@ test('a value in one unit replaces one in another unit', () => {
   assert.equal(node.current.logRetentionMs, 7);
   node.replace({ cluster: new Map() });
   assert.equal(node.current.logRetentionMs, 60_000);
+});
+
+test('stored state leaves the settings object alone, with the tokens and certificates that are cached by it', () => {
+  const node = nodeWith();
+  const withState = (state: string, maxBytes = '5') => ({
+    broker: layer({ 'alerts.state': state, 'message.max.bytes': maxBytes }),
+  });
+  node.replace(withState('a'));
+  const before = node.current;
+  node.replace(withState('b'));
+  node.replace({ cluster: layer({ 'alerts.state': 'c' }) });
+  assert.ok(node.current === before);
+  assert.equal(node.resolved.properties.get('alerts.state'), 'b');
+  node.replace(withState('d', '6'));
+  assert.equal(node.current.messageMaxBytes, 6);
 });
 
 test('subscribers are called only for their settings', () => {
@@ -161,6 +177,8 @@ test('every dynamic setting takes effect when it changes', () => {
       update !== 'read-only' &&
       unused === undefined &&
       !TOGETHER.test(name) &&
+      // Storage is read from the metadata.
+      !isStorage(name) &&
       // Providers must have no effect at run time.
       name !== 'config.providers' &&
       // These can change for a single listener only.

@@ -16,9 +16,8 @@ import { topicSettings } from '../../src/settings/topic_settings.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
 const COMPILER = path.join(ROOT, 'node_modules/typescript/bin/tsc');
-/** Settings whose names are composed (`monitor/alerts/`, limits of groups' settings) or read from the metadata. */
-const BY_RULE =
-  /^alerts?[A-Z]|^group(Consumer|Share|Streams)M(in|ax)[A-Z].*(?<!MaxSize)$|^topicDefaultsBySize$|^securityHistory$|^recoveryState$|^trashEntry$|^mirror(Definition|LargeDefinition|Progress|Topic)$|^schemaRegistryIds$|^brokerImpairments$|^selfHealingShares$|^replicationThrottledBefore$/;
+/** Settings whose names are composed (`monitor/alerts/`, limits of groups' settings). */
+const BY_RULE = /^alerts?[A-Z]|^group(Consumer|Share|Streams)M(in|ax)[A-Z].*(?<!MaxSize)$/;
 /** Defaults of topics that follow from several settings. */
 const TOPICS_TOO = [
   'logRetentionMs',
