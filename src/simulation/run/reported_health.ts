@@ -79,7 +79,8 @@ const LOSSES = ['write caching', 'accepted loss', 'flipped bits', 'ruins'] as co
  * The node is ready, no alert fires, and the cluster is green. It is yellow only while leaders are not
  * back at their preferred replicas, which takes minutes.
  */
-export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { services }, { coverage }) => {
+export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { services }, world) => {
+  const { coverage } = world;
   if (!isReady) return 'it is not ready';
   const fault = health.reasons.find(
     ({ status, what }) =>
@@ -89,12 +90,13 @@ export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { service
   const partitions = [...services!.metadata.image.topics.all()].flatMap(topic => topic.partitions);
   const expected = partitions.every(({ leader, replicas }) => leader === replicas[0]) ? 'green' : 'yellow';
   if (health.status !== expected) return `its health is ${health.status} instead of ${expected}`;
-  const isExempt = (name: string) => {
+  const isExempt = ({ name, nodeId }: Alert) => {
     if (name === 'PreferredReplicaImbalance')
       return expected === 'yellow' && coverage.exempts('leaders elsewhere');
     if (name === 'BackupGap') {
-      const nowMs = services!.clock.nowMs();
-      const isPast = services!.backup!.status.gaps.every(({ timeMs }) => timeMs <= nowMs);
+      const writer = world.node(nodeId!).services;
+      if (writer === undefined) return false;
+      const isPast = writer.backup!.status.gaps.every(({ timeMs }) => timeMs <= writer.clock.nowMs());
       const wasWrongClockTrusted =
         coverage.exemptions.has('agreeing clocks') || coverage.exemptions.has('short downtime');
       return isPast ? coverage.exempts('alert about the past') : wasWrongClockTrusted;
@@ -105,7 +107,7 @@ export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { service
     if (ABOUT_CLIENTS.test(name)) return coverage.exempts('alert about clients');
     return ABOUT_THE_PAST.has(name) && coverage.exempts('alert about the past');
   };
-  const stale = firing.find(({ name }) => !isExempt(name));
+  const stale = firing.find(alert => !isExempt(alert));
   return stale && `${stale.name} still fires: ${stale.text}`;
 };
 
