@@ -49,7 +49,7 @@ export class DynamicSettings {
     this.#resolved = configuration;
   }
 
-  /** The current settings, without storage. The object changes only when they do: tokens and certificates are cached by it. */
+  /** The current settings, without storage. A change of storage keeps the object, by which tokens and certificates are cached. */
   get current(): BrokerSettings {
     return this.#resolved.settings;
   }
