@@ -137,19 +137,27 @@ async function findProblem(
   check: ReportCheck,
 ): Promise<string | undefined> {
   for (const node of nodes) {
-    const problem = node.isServing ? check(await readReport(node), node, world) : 'it does not serve';
-    if (problem !== undefined) return `${node.name}: ${problem}`;
+    try {
+      const problem = node.isServing ? check(await readReport(node), node, world) : 'it does not serve';
+      if (problem !== undefined) return `${node.name}: ${problem}`;
+    } catch (error) {
+      if (error instanceof LoginRequired) return error.message;
+      throw error;
+    }
   }
   return undefined;
 }
+
+/** A separate controller that has just started requires a login until it knows that the brokers require none. */
+class LoginRequired extends Error {}
 
 export async function readReport({ name, process }: WorldNode): Promise<NodeReport> {
   const app = await process!.node.httpApp();
   const read = async <Body>(path: string): Promise<Body> => {
     const response = await app.request(path);
-    if (!response.ok)
-      throw new Error(`${name} answers ${path} with ${response.status}: ${await response.text()}`);
-    return (await response.json()) as Body;
+    if (response.ok) return (await response.json()) as Body;
+    const text = `${name} answers ${path} with ${response.status}: ${await response.text()}`;
+    throw response.status === 401 ? new LoginRequired(text) : new Error(text);
   };
   const { alerts } = await read<Alerts>('/api/v1/alerts');
   return {
