@@ -123,7 +123,8 @@ export class PassingProducers {
       { node: leader },
       Produce,
       { transactionalId: null, acks: -1, timeoutMs: TIMEOUT_MS, topicData },
-      { timeoutMs: TIMEOUT_MS, maxVersion: 12 },
+      // Retries begin with a producer's earliest batch. One of the second batch alone says that the first was given up.
+      { timeoutMs: TIMEOUT_MS, maxVersion: 12, isWanted: () => baseSequence === 0 },
     );
     const isCurrent = this.#world.brokers.some(
       ({ services }) => services?.replicas.partition(name, partition.index) === partition,
