@@ -157,7 +157,9 @@ export async function readReport({ name, process }: WorldNode): Promise<NodeRepo
     const response = await app.request(path);
     if (response.ok) return (await response.json()) as Body;
     const text = `${name} answers ${path} with ${response.status}: ${await response.text()}`;
-    throw response.status === 401 ? new LoginRequired(text) : new Error(text);
+    throw text.includes('does not know yet whether the brokers require a login')
+      ? new LoginRequired(text)
+      : new Error(text);
   };
   const { alerts } = await read<Alerts>('/api/v1/alerts');
   return {
