@@ -177,8 +177,6 @@ test('every dynamic setting takes effect when it changes', () => {
       update !== 'read-only' &&
       unused === undefined &&
       !TOGETHER.test(name) &&
-      // Storage is read from the metadata.
-      !isStorage(name) &&
       // Providers must have no effect at run time.
       name !== 'config.providers' &&
       // These can change for a single listener only.
@@ -191,12 +189,14 @@ test('every dynamic setting takes effect when it changes', () => {
     );
     assert.ok(value !== undefined, `a value for ${name}`);
     const node = nodeWith();
-    const before = node.current;
+    // Storage is not among the current settings.
+    const inForce = () => (isStorage(name) ? node.resolved.values : node.current);
+    const before = inForce();
     const own = layer({ [name]: value });
     assert.deepEqual(node.replace(update === 'per-broker' ? { broker: own } : { cluster: own }), [], name);
-    assert.notDeepEqual(node.current, before, name);
+    assert.notDeepEqual(inForce(), before, name);
     node.replace({ broker: new Map(), cluster: new Map() });
-    assert.deepEqual(node.current, before, name);
+    assert.deepEqual(inForce(), before, name);
   }
 });
 
