@@ -172,6 +172,15 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       'Its stream ends after four attempts. On Kafka the error names the refused connection instead. Seed 113',
   },
   {
+    name: 'sarama gives up on a partition without a leader',
+    clients: ['sarama'],
+    kinds: ['consumer error'],
+    when: ({ detail, stoppedBrokers = [] }) =>
+      stoppedBrokers.length > 1 && detail.includes('there is currently no leader'),
+    evidence:
+      "Its session ends if the coordinator is down, and Consume can't start another without a majority. On Kafka the error names the refused connection instead. Seed 68, if the coordinator is killed",
+  },
+  {
     name: 'kafka-go passes retriable errors on',
     clients: ['kafka-go'],
     kinds: ['consumer error'],
@@ -222,6 +231,18 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       outcome.events.includes('more-partitions') &&
       outcome.detail.includes('does not exist'),
     evidence: 'It chooses a partition from its cached metadata, and retries only that partition',
+  },
+  {
+    name: "kafka-go keeps a deleted topic's number of partitions",
+    clients: ['kafka-go'],
+    kinds: ['send failed'],
+    // The new topic has the partitions 0 to 2.
+    when: outcome =>
+      isAt(outcome, NEW_LOGS) &&
+      outcome.events.includes('more-partitions') &&
+      /topic partition not found \(topic="\S+-orders" partition=[3-9]\)/.test(outcome.detail),
+    evidence:
+      'It chooses a partition from metadata that is up to 6 s old. If it renews that while the batch waits, protocol/produce/produce.go fails the batch without a request. Traced in seed 62, and not seen on Kafka',
   },
   {
     name: 'aborted records are delivered',

@@ -85,6 +85,30 @@ test('a record that @platformatic/kafka loses is excused only if it was taken fo
     assert.equal(explain({ ...lost, detail: lost.detail.replace('600.0', stored) }), undefined, stored);
 });
 
+test('sarama may lack a leader only while most brokers are down', () => {
+  const error = outcome({
+    kind: 'consumer error',
+    service: { ...KAFKAJS, client: 'sarama' },
+    occasion: 'outage',
+    detail: 'kafka server: In the middle of a leadership election, there is currently no leader',
+  });
+  assert.ok(explain({ ...error, stoppedBrokers: ['a', 'b'] }));
+  assert.equal(explain({ ...error, stoppedBrokers: ['a'] }), undefined);
+});
+
+test('kafka-go may miss only the partitions that a new topic lacks', () => {
+  const failure = (partition: number) =>
+    outcome({
+      kind: 'send failed',
+      service: { ...KAFKAJS, client: 'kafka-go' },
+      occasion: 'new-topic',
+      events: ['start', 'more-partitions', 'new-topic'],
+      detail: `topic partition not found (topic="kafka-go-orders" partition=${partition})`,
+    });
+  assert.ok(explain(failure(3)));
+  assert.equal(explain(failure(2)), undefined);
+});
+
 test('@platformatic/kafka may skip only the records of transactions in a copied log', () => {
   const skipped = outcome({
     kind: 'skipped',
