@@ -172,6 +172,15 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       'Its stream ends after four attempts. On Kafka the error names the refused connection instead. Seed 113',
   },
   {
+    name: '@platformatic/kafka gives up on a group without a coordinator',
+    clients: ['platformatic'],
+    kinds: ['consumer error'],
+    when: ({ detail, stoppedBrokers = [] }) =>
+      stoppedBrokers.length > 1 && /joinGroup failed.*The coordinator is not available/s.test(detail),
+    evidence:
+      'It ends after four attempts to join. On Kafka the error names the refused connection instead. Seed 91',
+  },
+  {
     name: 'sarama gives up on a partition without a leader',
     clients: ['sarama'],
     kinds: ['consumer error'],

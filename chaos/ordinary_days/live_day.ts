@@ -124,6 +124,9 @@ class LiveDay {
     const during = await service.judge();
     this.#note(service, event, during);
     await service.revive(during);
+    // After three failures sarama fails all sends to a partition for 10 s, without asking a broker.
+    if (during.some(({ detail }) => detail.includes('circuit breaker is open')))
+      await sleep(Math.max(0, service.sender.calmFromMs - performance.now()));
     await service.sendBurst();
     const found = await service.judge();
     if (found.length === 0 && service.plan.habits.includes('seeks')) {
