@@ -178,7 +178,19 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     when: ({ detail, stoppedBrokers = [] }) =>
       stoppedBrokers.length > 1 && /joinGroup failed.*The coordinator is not available/s.test(detail),
     evidence:
-      'It ends after four attempts to join. On Kafka the error names the refused connection instead. Seed 91',
+      'It ends after four attempts to join. Only an isolated coordinator gives this answer. Seed 91 on Kafka has failed fetches and joins too, but there the coordinator was killed',
+  },
+  {
+    name: '@platformatic/kafka uses up its attempts to join during an outage',
+    clients: ['platformatic'],
+    kinds: ['consumer error'],
+    when: outcome =>
+      isAt(outcome, ['outage']) &&
+      /joinGroup failed 4 times\. (metadata failed 4 times\. ){3}.*not the correct coordinator/.test(
+        outcome.detail,
+      ),
+    evidence:
+      'Three attempts fail while brokers are down, and the last goes to the former coordinator, which has just started. Traced in seed 91. On Kafka the outage outlasted all four',
   },
   {
     name: 'sarama gives up on a partition without a leader',

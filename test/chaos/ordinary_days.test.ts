@@ -96,6 +96,23 @@ test('sarama may lack a leader only while most brokers are down', () => {
   assert.equal(explain({ ...error, stoppedBrokers: ['a'] }), undefined);
 });
 
+test('@platformatic/kafka may fail to join only because of an outage', () => {
+  const error = (attempts: string, stoppedBrokers: string[] = []) =>
+    outcome({
+      kind: 'consumer error',
+      service: { ...KAFKAJS, client: 'platformatic' },
+      occasion: 'outage',
+      detail: `joinGroup failed 4 times. ${attempts}`,
+      stoppedBrokers,
+    });
+  assert.ok(explain(error('(The coordinator is not available.)', ['a', 'b'])));
+  assert.equal(explain(error('(The coordinator is not available.)', ['a'])), undefined);
+  const moved = (lookUps: number) =>
+    error(`${'metadata failed 4 times. '.repeat(lookUps)}(This is not the correct coordinator.)`);
+  assert.ok(explain(moved(3)));
+  assert.equal(explain(moved(2)), undefined);
+});
+
 test('kafka-go may miss only the partitions that a new topic lacks', () => {
   const failure = (partition: number) =>
     outcome({
