@@ -22,6 +22,9 @@ const NEW_LOGS: readonly Event[] = ['new-topic', 'restore'];
 const isAt = ({ occasion }: Outcome, ...lists: (readonly Event[])[]) =>
   lists.flat().includes(occasion as Event);
 const isIdempotent = ({ service }: Outcome) => service.habits.includes('idempotent');
+/** Whether a topic has come back without the partitions that were added to it. */
+const hasFewerPartitions = (outcome: Outcome) =>
+  isAt(outcome, NEW_LOGS) && outcome.events.includes('more-partitions');
 /** A restarted broker takes its partitions back a little later, perhaps during the next event. */
 const mayChangeLeaders = (outcome: Outcome) =>
   isAt(outcome, BROKER_DOWN, MOVES) ||
@@ -178,7 +181,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     when: ({ detail, stoppedBrokers = [] }) =>
       stoppedBrokers.length > 1 && /joinGroup failed.*The coordinator is not available/s.test(detail),
     evidence:
-      'It ends after four attempts to join. Only an isolated coordinator gives this answer. Seed 91 on Kafka has failed fetches and joins too, but there the coordinator was killed',
+      'It ends after four attempts to join. In seed 91 the coordinator was the isolated survivor. On Kafka that seed has failed fetches and joins too, but there the coordinator was killed',
   },
   {
     name: '@platformatic/kafka uses up its attempts to join during an outage',
@@ -247,10 +250,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     name: "sarama keeps a deleted topic's number of partitions",
     clients: ['sarama'],
     kinds: ['send failed'],
-    when: outcome =>
-      isAt(outcome, NEW_LOGS) &&
-      outcome.events.includes('more-partitions') &&
-      outcome.detail.includes('does not exist'),
+    when: outcome => hasFewerPartitions(outcome) && outcome.detail.includes('does not exist'),
     evidence: 'It chooses a partition from its cached metadata, and retries only that partition',
   },
   {
@@ -259,8 +259,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     kinds: ['send failed'],
     // The new topic has the partitions 0 to 2.
     when: outcome =>
-      isAt(outcome, NEW_LOGS) &&
-      outcome.events.includes('more-partitions') &&
+      hasFewerPartitions(outcome) &&
       /topic partition not found \(topic="\S+-orders" partition=[3-9]\)/.test(outcome.detail),
     evidence:
       'It chooses a partition from metadata that is up to 6 s old. If it renews that while the batch waits, protocol/produce/produce.go fails the batch without a request. Traced in seed 62, and not seen on Kafka',
