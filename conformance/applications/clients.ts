@@ -19,6 +19,8 @@ export type Habit =
   | 'small-fetches'
   | 'read-committed'
   | 'consumer-protocol'
+  /** kafkajs begins with a random bootstrap address, and its program ends after any crash of its consumer. */
+  | 'fresh-bootstrap'
   /** kafkajs gets its options and its producer from `odradek/kafkajs`, which must be built. */
   | 'odradek-import';
 

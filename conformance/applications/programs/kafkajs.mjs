@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import * as program from './node_program.mjs';
 
 const { has, say } = program;
@@ -12,8 +13,13 @@ function writeLog({ log }) {
   if (reason !== undefined) say('retried', reason);
 }
 
+// kafkajs restarts a consumer at the same bootstrap address for as long as that address accepts connections.
+const isFresh = has('fresh-bootstrap');
+const addresses = program.bootstrap.split(',');
+const first = isFresh ? randomInt(addresses.length) : 0;
+
 const client = {
-  brokers: program.bootstrap.split(','),
+  brokers: [...addresses.slice(first), ...addresses.slice(0, first)],
   logLevel: logLevel.INFO,
   logCreator: () => writeLog,
   ...settings.client,
@@ -46,7 +52,7 @@ if (program.role === 'producer' && odradek !== undefined) {
   const consumer = kafka.consumer(odradek?.consumerConfig(config) ?? config);
   consumer.on(consumer.events.CRASH, ({ payload }) => {
     say(payload.restart ? 'crashed' : 'error', payload.error.message);
-    if (!payload.restart) process.exit(1);
+    if (isFresh || !payload.restart) process.exit(1);
   });
   await consumer.connect();
   await consumer.subscribe({ topics: program.topics, fromBeginning: true });

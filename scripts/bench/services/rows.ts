@@ -19,6 +19,7 @@ export const SETUPS: Readonly<Record<SetupName, Setup>> = {
   tested: {
     title: 'tested settings',
     clients: Object.keys(CLIENTS),
+    habits: ['fresh-bootstrap'],
     settingsFile: (client, role) => client.settingsFile(role),
   },
   haproxy: {
