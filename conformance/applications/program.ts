@@ -14,7 +14,7 @@
  *                         stop
  *                writes   processed VALUE TOPIC PARTITION OFFSET
  *                         dropped VALUE TOPIC PARTITION OFFSET   its client has failed with this record in its buffer
- *                         crashed REASON                   its client gives up, and starts again by itself
+ *                         crashed REASON                   its client gives up, and can start again by itself
  *     both write          error REASON                     an error has reached the application; the program may end
  */
 import type { ChildProcess } from 'node:child_process';
