@@ -206,6 +206,7 @@ test("a mirror adds its source's schemas to those of the cluster, unless an id h
     [refused.code, /1 \(own here, s there\).*--exclude _schemas/s.test(refused.stderr)],
     [1, true],
   );
+  assert.match(refused.stderr, /--exclude 'PATTERN\|_schemas' to keep an earlier pattern/);
   for (const query of ['', '?permanent=true']) await target.api.ok(`DELETE /subjects/own${query}`);
   await target.api.register('own', C);
   await source.api.ok('PUT /mode?force=true', { mode: 'IMPORT' });

@@ -26,7 +26,8 @@ interface Round {
 const PARTITION = { topic: SCHEMAS_TOPIC, partition: asPartitionIndex(0) };
 /** Each attempt reads all schemas of the source. */
 const RETRY_MS = 30_000;
-const KEEP = `keep the source's registry and add --exclude ${SCHEMAS_TOPIC}`;
+export const EXCLUDE_SCHEMAS_ADVICE = `use --exclude ${SCHEMAS_TOPIC}, or --exclude 'PATTERN|${SCHEMAS_TOPIC}' to keep an earlier pattern`;
+const KEEP = `keep the source's registry and ${EXCLUDE_SCHEMAS_ADVICE}`;
 
 const refusalOf = (collisions: readonly Collision[]) =>
   new Failure(

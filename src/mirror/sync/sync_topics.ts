@@ -14,7 +14,7 @@ import { topicMatcherOf } from '../name_pattern.ts';
 import { gatherTopics } from '../reports.ts';
 import { isOtherTopic, type SourceTopic } from '../source/source_client.ts';
 import { SettingsTurns } from './settings_turns.ts';
-import { SchemaSync, takesMergedSchemas } from './sync_schemas.ts';
+import { EXCLUDE_SCHEMAS_ADVICE, SchemaSync, takesMergedSchemas } from './sync_schemas.ts';
 import {
   configChanges,
   isWithheld,
@@ -60,11 +60,11 @@ export function takenTexts(topics: readonly string[]): string[] {
   const texts: string[] = [];
   if (others.length > 0)
     texts.push(
-      `Not mirrored, because this cluster has other topics with these names: ${listed(others, 10)}. Delete them here, or leave them out with --exclude.`,
+      `Not mirrored, because this cluster has other topics with these names: ${listed(others, 10)}. Delete them here, or add them to the pattern of --exclude.`,
     );
   if (others.length < topics.length)
     texts.push(
-      `${SCHEMAS_TOPIC} is not mirrored, because it belongs to another registry here, in which the ids in mirrored records may mean other schemas. Don't delete it while records need its schemas: keep the source's registry, and add --exclude ${SCHEMAS_TOPIC}.`,
+      `${SCHEMAS_TOPIC} is not mirrored, because it belongs to another registry here, in which the ids in mirrored records may mean other schemas. Don't delete it while records need its schemas: keep the source's registry, and ${EXCLUDE_SCHEMAS_ADVICE}.`,
     );
   return texts;
 }
