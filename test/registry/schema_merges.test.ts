@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { ClusterClient } from '../../src/client/cluster_client.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
+import { MAX_SUBJECT_CHARACTERS } from '../../src/model/limits.ts';
 import { planMerge } from '../../src/registry/merge/plan_merge.ts';
 import { versionRecord } from '../../src/registry/registry_records.ts';
 import { RegistryState, referredSubject, type Version } from '../../src/registry/registry_state.ts';
@@ -230,6 +231,25 @@ test("a mirror adds its source's schemas to those of the cluster, unless an id h
   );
   const partial = await answerOf('mirror promote m --topics orders --timeout 1s');
   assert.deepEqual([collision.test(partial), /leaves out/.test(partial)], [true, false]);
+  assert.match(await answerOf('mirror failover m'), collision);
+  await target.cluster.stop();
+});
+
+test('a collision holds up the promotion of some topics, also if its message is too long and is cut', async context => {
+  const [source, target] = [await startRegistry(context), await startRegistry(context)];
+  await source.api.register('s', A);
+  await target.api.register('s', A);
+  await succeeds(source.cluster, 'topic create orders -p 1 -r 1');
+  await succeeds(target.cluster, `mirror create m --from ${source.cluster.bootstrapServers}`);
+  const [taken] = await target.api.register('h'.repeat(MAX_SUBJECT_CHARACTERS), B);
+  await source.api.ok('PUT /mode?force=true', { mode: 'IMPORT' });
+  await source.api.register('t'.repeat(MAX_SUBJECT_CHARACTERS), C, { id: taken });
+  const collision = /1 schema id means other schemas/;
+  const answerOf = async (words: string) => Object.values(await command(target.cluster, words)).join();
+  await target.cluster.until(async () => collision.test(await answerOf('mirror status m')), {
+    timeout: 20_000,
+  });
+  assert.match(await answerOf('mirror promote m --topics orders --timeout 1s'), collision);
   assert.match(await answerOf('mirror failover m'), collision);
   await target.cluster.stop();
 });

@@ -27,16 +27,17 @@ const PARTITION = { topic: SCHEMAS_TOPIC, partition: asPartitionIndex(0) };
 /** Each attempt reads all schemas of the source. */
 const RETRY_MS = 30_000;
 export const EXCLUDE_SCHEMAS_ADVICE = `use --exclude ${SCHEMAS_TOPIC}, or --exclude 'PATTERN|${SCHEMAS_TOPIC}' to keep an earlier pattern`;
+const NOT_COPIED = "The source's schemas are not copied";
 const KEEP = `keep the source's registry and ${EXCLUDE_SCHEMAS_ADVICE}`;
 
 const refusalOf = (collisions: readonly Collision[]) =>
   new Failure(
     Errors.POLICY_VIOLATION,
-    `${describeCollisions(collisions, 'the source')}. Mirror into another cluster, or ${KEEP}.`,
+    `${NOT_COPIED}: ${describeCollisions(collisions, 'the source')}. Mirror into another cluster, or ${KEEP}.`,
   );
 
 const unmerged = ({ code, message }: Failure) =>
-  new Failure(code, `The source's schemas are not copied: ${message}. To go on without them, ${KEEP}.`);
+  new Failure(code, `${NOT_COPIED}: ${message}. To go on without them, ${KEEP}.`);
 
 /** Whether the mirror merges the source's schemas, if it has any. The `_schemas` of another registry gets none. */
 export function takesMergedSchemas(image: MetadataImage, mirror: Mirror): boolean {
@@ -46,8 +47,8 @@ export function takesMergedSchemas(image: MetadataImage, mirror: Mirror): boolea
   return topic !== undefined && !isCopy && hasSchemaIds(image) && topicMatcherOf(mirror)(SCHEMAS_TOPIC);
 }
 
-/** Whether a problem of a mirror is a failed merge. Reports carry problems only as texts. */
-export const isSchemaProblem = (problem: string): boolean => problem.endsWith(`${KEEP}.`);
+/** Whether a problem of a mirror is a failed merge. Reports carry problems only as texts, whose ends may be cut. */
+export const isSchemaProblem = (problem: string): boolean => problem.startsWith(NOT_COPIED);
 
 /** @returns why the source's records would be read with wrong schemas here, or why that is unknown */
 export async function compareSchemas({ parts, source }: Round): Promise<Failure | undefined> {
