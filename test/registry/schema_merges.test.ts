@@ -24,6 +24,9 @@ const [A, B, C] = [recordOf('a'), recordOf('a', 'b'), recordOf('c')];
 const command = (cluster: Cluster, words: string) =>
   run([...words.split(' '), '-B', cluster.bootstrapServers]);
 
+const answerOf = async (cluster: Cluster, words: string) =>
+  Object.values(await command(cluster, words)).join();
+
 async function succeeds(cluster: Cluster, words: string): Promise<string> {
   const { code, stderr, stdout } = await command(cluster, words);
   assert.equal(code, 0, stderr);
@@ -223,15 +226,15 @@ test("a mirror adds its source's schemas to those of the cluster, unless an id h
   await succeeds(source.cluster, 'topic create orders -p 1 -r 1');
   await source.api.register('other', '"string"', { id: taken });
   const collision = /late here, other there/;
-  const answerOf = async (words: string) => Object.values(await command(target.cluster, words)).join();
   await target.cluster.until(
     async () =>
-      /orders/.test(await answerOf('topic list')) && collision.test(await answerOf('mirror status m')),
+      /orders/.test(await answerOf(target.cluster, 'topic list')) &&
+      collision.test(await answerOf(target.cluster, 'mirror status m')),
     { timeout: 20_000 },
   );
-  const partial = await answerOf('mirror promote m --topics orders --timeout 1s');
+  const partial = await answerOf(target.cluster, 'mirror promote m --topics orders --timeout 1s');
   assert.deepEqual([collision.test(partial), /leaves out/.test(partial)], [true, false]);
-  assert.match(await answerOf('mirror failover m'), collision);
+  assert.match(await answerOf(target.cluster, 'mirror failover m'), collision);
   await target.cluster.stop();
 });
 
@@ -245,12 +248,11 @@ test('a collision holds up the promotion of some topics, also if its message is 
   await source.api.ok('PUT /mode?force=true', { mode: 'IMPORT' });
   await source.api.register('t'.repeat(MAX_SUBJECT_CHARACTERS), C, { id: taken });
   const collision = /1 schema id means other schemas/;
-  const answerOf = async (words: string) => Object.values(await command(target.cluster, words)).join();
-  await target.cluster.until(async () => collision.test(await answerOf('mirror status m')), {
+  await target.cluster.until(async () => collision.test(await answerOf(target.cluster, 'mirror status m')), {
     timeout: 20_000,
   });
-  assert.match(await answerOf('mirror promote m --topics orders --timeout 1s'), collision);
-  assert.match(await answerOf('mirror failover m'), collision);
+  assert.match(await answerOf(target.cluster, 'mirror promote m --topics orders --timeout 1s'), collision);
+  assert.match(await answerOf(target.cluster, 'mirror failover m'), collision);
   await target.cluster.stop();
 });
 

@@ -26,18 +26,17 @@ interface Round {
 const PARTITION = { topic: SCHEMAS_TOPIC, partition: asPartitionIndex(0) };
 /** Each attempt reads all schemas of the source. */
 const RETRY_MS = 30_000;
-export const EXCLUDE_SCHEMAS_ADVICE = `use --exclude ${SCHEMAS_TOPIC}, or --exclude 'PATTERN|${SCHEMAS_TOPIC}' to keep an earlier pattern`;
+export const KEEP_REGISTRY = `keep the source's registry and use --exclude ${SCHEMAS_TOPIC}, or --exclude 'PATTERN|${SCHEMAS_TOPIC}' to keep an earlier pattern`;
 const NOT_COPIED = "The source's schemas are not copied";
-const KEEP = `keep the source's registry and ${EXCLUDE_SCHEMAS_ADVICE}`;
 
 const refusalOf = (collisions: readonly Collision[]) =>
   new Failure(
     Errors.POLICY_VIOLATION,
-    `${NOT_COPIED}: ${describeCollisions(collisions, 'the source')}. Mirror into another cluster, or ${KEEP}.`,
+    `${NOT_COPIED}: ${describeCollisions(collisions, 'the source')}. Mirror into another cluster, or ${KEEP_REGISTRY}.`,
   );
 
 const unmerged = ({ code, message }: Failure) =>
-  new Failure(code, `${NOT_COPIED}: ${message}. To go on without them, ${KEEP}.`);
+  new Failure(code, `${NOT_COPIED}: ${message}. To go on without them, ${KEEP_REGISTRY}.`);
 
 /** Whether the mirror merges the source's schemas, if it has any. The `_schemas` of another registry gets none. */
 export function takesMergedSchemas(image: MetadataImage, mirror: Mirror): boolean {

@@ -14,7 +14,7 @@ import { topicMatcherOf } from '../name_pattern.ts';
 import { gatherTopics } from '../reports.ts';
 import { isOtherTopic, type SourceTopic } from '../source/source_client.ts';
 import { SettingsTurns } from './settings_turns.ts';
-import { EXCLUDE_SCHEMAS_ADVICE, SchemaSync, takesMergedSchemas } from './sync_schemas.ts';
+import { KEEP_REGISTRY, SchemaSync, takesMergedSchemas } from './sync_schemas.ts';
 import {
   configChanges,
   isWithheld,
@@ -64,7 +64,7 @@ export function takenTexts(topics: readonly string[]): string[] {
     );
   if (others.length < topics.length)
     texts.push(
-      `${SCHEMAS_TOPIC} is not mirrored, because it belongs to another registry here, in which the ids in mirrored records may mean other schemas. Don't delete it while records need its schemas: keep the source's registry, and ${EXCLUDE_SCHEMAS_ADVICE}.`,
+      `${SCHEMAS_TOPIC} is not mirrored, because it belongs to another registry here, in which the ids in mirrored records may mean other schemas. Don't delete it while records need its schemas: ${KEEP_REGISTRY}.`,
     );
   return texts;
 }
