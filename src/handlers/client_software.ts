@@ -6,8 +6,9 @@ interface SoftwareTraits {
   /** It may reset its position if a follower says that an offset is out of range, as kafkajs does. Repairs need that answer. */
   readonly believesFollowers: boolean;
   /**
-   * It sends a batch to a new leader while an earlier batch is on its way to the former leader (replica/admission.ts).
-   * librdkafka waits for the former leader's answer. kafkajs loses records when one partition of a request is refused.
+   * It may send a batch to a new leader ahead of an earlier batch that went to the former leader (replica/admission.ts).
+   * librdkafka waits for the former leader's answer, but may go on before it has queued the refused batch again.
+   * kafkajs and @platformatic/kafka are left out, because a refusal of one partition makes them resend the others too.
    */
   readonly mayOvertake: boolean;
   /**
@@ -21,8 +22,7 @@ interface SoftwareTraits {
   readonly toleratesDisconnect: boolean;
 }
 
-/** Each binding of librdkafka announces a name of its own, so these traits suit librdkafka. */
-const OTHER_SOFTWARE: SoftwareTraits = {
+const USUAL_TRAITS: SoftwareTraits = {
   believesFollowers: true,
   mayOvertake: false,
   needsFullInterval: true,
@@ -30,23 +30,27 @@ const OTHER_SOFTWARE: SoftwareTraits = {
   toleratesDisconnect: true,
 };
 
+/** Each binding of librdkafka announces a name of its own, so these traits suit librdkafka. */
+const OTHER_SOFTWARE: SoftwareTraits = { ...USUAL_TRAITS, mayOvertake: true };
+
 const KNOWN_SOFTWARE: ReadonlyMap<string, SoftwareTraits> = new Map([
   [
     OWN_SOFTWARE_NAME,
     {
-      ...OTHER_SOFTWARE,
+      ...USUAL_TRAITS,
       believesFollowers: false,
       mayOvertake: true,
       needsFullInterval: false,
       needsRecords: false,
     },
   ],
-  ['apache-kafka-java', { ...OTHER_SOFTWARE, mayOvertake: true, needsFullInterval: false }],
-  ['kafka-python', { ...OTHER_SOFTWARE, toleratesDisconnect: false }],
-  ['kgo', { ...OTHER_SOFTWARE, needsFullInterval: false }],
-  ['platformatic-kafka', { ...OTHER_SOFTWARE, needsFullInterval: false }],
+  ['apache-kafka-java', { ...USUAL_TRAITS, mayOvertake: true, needsFullInterval: false }],
+  ['kafka-python', { ...USUAL_TRAITS, toleratesDisconnect: false }],
+  ['kgo', { ...USUAL_TRAITS, needsFullInterval: false }],
+  ['platformatic-kafka', { ...USUAL_TRAITS, needsFullInterval: false }],
+  ['sarama', USUAL_TRAITS],
   // No name was announced on the connection. @platformatic/kafka announces its name only on its first connection.
-  ['unknown', { ...OTHER_SOFTWARE, needsFullInterval: false }],
+  ['unknown', { ...USUAL_TRAITS, needsFullInterval: false }],
 ]);
 
 export const traitsOf = ({ client }: RequestContext): SoftwareTraits =>

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Produce } from '../../src/messages/00_produce.ts';
+import { ApiVersions } from '../../src/messages/18_api_versions.ts';
 import { DeleteTopics } from '../../src/messages/20_delete_topics.ts';
 import { ERROR_NAMES, type ErrorCode } from '../../src/model/error_codes.ts';
 import { orThrow } from '../../src/model/failure.ts';
@@ -82,6 +83,21 @@ test('the second batch waits for a first one that another broker refused', async
   assert.deepEqual(await sendAll(world, leader, 1, 2, 0, 1, 2), [AGAIN, AGAIN, 'NONE', 'NONE', 'NONE']);
   assert.equal(replicaAt(world, leader).log!.endOffset, 3n);
 });
+
+for (const [software, answer] of [
+  ['librdkafka', AGAIN],
+  ['confluent-kafka-python', AGAIN],
+  ['apache-kafka-java', AGAIN],
+  ['sarama', 'NONE'],
+  ['unknown', 'NONE'],
+] as const)
+  test(`a second batch of ${software} gets ${answer} after another broker refused the first`, async () => {
+    const world = await start();
+    const leader = await create(world);
+    await world.ask(leader, ApiVersions, { clientSoftwareName: software, clientSoftwareVersion: '1' });
+    assert.equal(await send(world, (leader % 3) + 1, 0), 'NOT_LEADER_OR_FOLLOWER');
+    assert.equal(await send(world, leader, 1), answer);
+  });
 
 test('a producer whose state has expired continues at once, and at a new leader with its retry', async () => {
   const world = await start([
