@@ -41,7 +41,7 @@ interface Write extends Pick<TransactionAppend, 'transaction'> {
   readonly requiredAcks?: number;
   /** Undefined for imports, and while a transaction only asks whether it can begin. */
   readonly batch?: RecordBatch;
-  /** Whether the client sends a batch to a new leader while an earlier batch is on its way to the former leader. */
+  /** Whether the client may send a batch to a new leader ahead of an earlier batch that went to the former leader. */
   readonly mayOvertake?: boolean | undefined;
 }
 
@@ -52,7 +52,7 @@ interface Target {
   readonly topicId: string;
   readonly index: number;
   readonly log: PartitionLog | undefined;
-  /** The monotonic time at which this broker took the partition over; -Infinity if it is the first leader. */
+  /** The monotonic time at which this broker took the partition over; -Infinity if it has led since epoch 0. */
   readonly tookOverMs: number;
   leaderLog(): PartitionLog | Failure;
   isolationFailure(): Refusal | undefined;

@@ -170,7 +170,7 @@ export class Partition {
     return this.#leader.leadership;
   }
 
-  /** The monotonic time at which this broker took the partition over; -Infinity if it is the first leader. */
+  /** The monotonic time at which this broker took the partition over; -Infinity if it has led since epoch 0. */
   get tookOverMs(): number {
     return this.#tookOverMs;
   }

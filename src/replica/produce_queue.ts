@@ -24,7 +24,7 @@ export interface ProduceOptions extends TransactionAppend {
   readonly log?: Pick<PartitionLog, 'awaitFileBudget'> | undefined;
   /** How much may be validated on the event loop. {@link LargeBatchFailure} is returned for larger batches. */
   readonly budget?: ValidationBudget | undefined;
-  /** Whether the client may have an earlier batch on its way to a former leader. */
+  /** Whether the client may send a batch to a new leader ahead of an earlier batch that went to the former leader. */
   readonly mayOvertake?: boolean | undefined;
   readonly isChecked?: boolean | undefined;
   readonly gate?: SchemaGate | undefined;
