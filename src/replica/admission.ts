@@ -20,9 +20,10 @@ import type { ReplicaCluster } from './replica_cluster.ts';
  * librdkafka would report both as delivered. So the broker tracks each batch that it refuses for a temporary reason, in any
  * role, and refuses the batches that were in flight behind it (refused_batches.ts).
  *
- * Another broker may have refused the earlier batch. That matters only for the clients that may overtake. Where it is
- * plausible, their batch whose predecessor the log lacks is refused once: then either the earlier batch comes, or this batch
- * comes again and has none before it.
+ * Another broker may have refused the earlier batch. Where that is plausible, a batch whose predecessor the log lacks is
+ * refused once: then either the earlier batch comes, or this batch comes again and has none before it. A batch in a gap
+ * would fail anyway, so this applies to all clients. A batch of an unknown producer would be written, so it is refused only
+ * for the clients that may overtake.
  */
 
 /**
@@ -190,7 +191,7 @@ export class Admission {
     const { name, topicId, index, tookOverMs } = partition;
     this.#refused.rename({ from: nameById(topicId, index), to: name }, batch);
     const isSuspect =
-      write.mayOvertake === true &&
+      (fit === 'gap' || write.mayOvertake === true) &&
       !this.#refused.has(name, batch) &&
       (this.#clock.monotonicMs() - Math.max(tookOverMs, this.#refused.forgottenMs) < STALE_CLIENT_MS ||
         (fit === 'unknown' && log.producerGate.knowsAllProducers && this.#cluster.brokerCount > 1));

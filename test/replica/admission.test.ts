@@ -299,14 +299,15 @@ test('for a client that overtakes: a forgotten producer continues at once, excep
   continues(5, 'ok');
 });
 
-test('for a client that overtakes: a new leader asks once for the batch in a gap', async () => {
-  const world = await Leader.start();
-  world.mayOvertake = true;
-  assert.deepEqual(world.send(0), ['ok']);
-  world.elect(OTHER);
-  world.elect(NODE);
-  assert.deepEqual(world.send(2, 1, 2, 4, 4), [MISSING, 'ok', 'ok', MISSING, GAP]);
-});
+for (const mayOvertake of [true, false])
+  test(`a new leader asks once for the batch in a gap, with mayOvertake=${mayOvertake}`, async () => {
+    const world = await Leader.start();
+    world.mayOvertake = mayOvertake;
+    assert.deepEqual(world.send(0), ['ok']);
+    world.elect(OTHER);
+    world.elect(NODE);
+    assert.deepEqual(world.send(2, 1, 2, 4, 4), [MISSING, 'ok', 'ok', MISSING, GAP]);
+  });
 
 test('for a client that overtakes: a batch that was given up costs one retry at a new leader too', async () => {
   const world = await Leader.start();
