@@ -1,4 +1,5 @@
 /* Where this broker treats clients differently, by the software that they announce. kafkajs announces none. */
+import type { SequenceFit } from '../log/producers/producer_checks.ts';
 import { OWN_SOFTWARE_NAME } from '../peers/peer_connection.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -6,11 +7,12 @@ interface SoftwareTraits {
   /** It may reset its position if a follower says that an offset is out of range, as kafkajs does. Repairs need that answer. */
   readonly believesFollowers: boolean;
   /**
-   * It may send a batch to a new leader ahead of an earlier batch that went to the former leader (replica/admission.ts).
-   * librdkafka waits for the former leader's answer, but may go on before it has queued the refused batch again.
-   * kafkajs and @platformatic/kafka are left out, because a refusal of one partition makes them resend the others too.
+   * If it may send a batch to a new leader ahead of an earlier batch, the fits for which it is asked to retry (replica/admission.ts).
+   * - librdkafka waits for the former leader's answer, but may go on before it has queued the refused batch again.
+   * - @platformatic/kafka resends all partitions of a request, so only a batch that would fail anyway is refused.
+   * - kafkajs assigns the records of a retry to partitions again, and can lose some. It is never asked.
    */
-  readonly mayOvertake: boolean;
+  readonly suspectFits: readonly SequenceFit[];
   /**
    * It may take the heartbeat interval as the timeout of ConsumerGroupHeartbeat, as librdkafka does. After a timeout, librdkafka
    * closes the connection and fails the commits on it.
@@ -22,16 +24,21 @@ interface SoftwareTraits {
   readonly toleratesDisconnect: boolean;
 }
 
+const ANY_MISFIT: readonly SequenceFit[] = ['gap', 'unknown'];
+const LAST_PRODUCE_VERSION_OF_KAFKAJS = 7;
+
 const USUAL_TRAITS: SoftwareTraits = {
   believesFollowers: true,
-  mayOvertake: false,
+  suspectFits: [],
   needsFullInterval: true,
   needsRecords: true,
   toleratesDisconnect: true,
 };
 
 /** Each binding of librdkafka announces a name of its own, so these traits suit librdkafka. */
-const OTHER_SOFTWARE: SoftwareTraits = { ...USUAL_TRAITS, mayOvertake: true };
+const OTHER_SOFTWARE: SoftwareTraits = { ...USUAL_TRAITS, suspectFits: ANY_MISFIT };
+
+const PLATFORMATIC: SoftwareTraits = { ...USUAL_TRAITS, suspectFits: ['gap'], needsFullInterval: false };
 
 const KNOWN_SOFTWARE: ReadonlyMap<string, SoftwareTraits> = new Map([
   [
@@ -39,15 +46,15 @@ const KNOWN_SOFTWARE: ReadonlyMap<string, SoftwareTraits> = new Map([
     {
       ...USUAL_TRAITS,
       believesFollowers: false,
-      mayOvertake: true,
+      suspectFits: ANY_MISFIT,
       needsFullInterval: false,
       needsRecords: false,
     },
   ],
-  ['apache-kafka-java', { ...USUAL_TRAITS, mayOvertake: true, needsFullInterval: false }],
+  ['apache-kafka-java', { ...USUAL_TRAITS, suspectFits: ANY_MISFIT, needsFullInterval: false }],
   ['kafka-python', { ...USUAL_TRAITS, toleratesDisconnect: false }],
   ['kgo', { ...USUAL_TRAITS, needsFullInterval: false }],
-  ['platformatic-kafka', { ...USUAL_TRAITS, needsFullInterval: false }],
+  ['platformatic-kafka', PLATFORMATIC],
   ['sarama', USUAL_TRAITS],
   // No name was announced on the connection. @platformatic/kafka announces its name only on its first connection.
   ['unknown', { ...USUAL_TRAITS, needsFullInterval: false }],
@@ -55,6 +62,12 @@ const KNOWN_SOFTWARE: ReadonlyMap<string, SoftwareTraits> = new Map([
 
 export const traitsOf = ({ client }: RequestContext): SoftwareTraits =>
   KNOWN_SOFTWARE.get(client.softwareName) ?? OTHER_SOFTWARE;
+
+/** On a connection without a name, only the version of a Produce request tells @platformatic/kafka from kafkajs. */
+export function traitsOfProducer(context: RequestContext): SoftwareTraits {
+  const isNewer = context.apiVersion > LAST_PRODUCE_VERSION_OF_KAFKAJS;
+  return isNewer && context.client.softwareName === 'unknown' ? PLATFORMATIC : traitsOf(context);
+}
 
 /** Closes the connection after the response, so that the client turns from an isolated broker to another broker. */
 export function sendAway(context: RequestContext, reason: string): void {

@@ -21,9 +21,8 @@ import type { ReplicaCluster } from './replica_cluster.ts';
  * role, and refuses the batches that were in flight behind it (refused_batches.ts).
  *
  * Another broker may have refused the earlier batch. Where that is plausible, a batch whose predecessor the log lacks is
- * refused once: then either the earlier batch comes, or this batch comes again and has none before it. A batch in a gap
- * would fail anyway, so this applies to all clients. A batch of an unknown producer would be written, so it is refused only
- * for the clients that may overtake.
+ * refused once: then either the earlier batch comes, or this batch comes again and has none before it. That retry harms some
+ * clients, so it depends on the client (handlers/client_software.ts).
  */
 
 /**
@@ -42,8 +41,8 @@ interface Write extends Pick<TransactionAppend, 'transaction'> {
   readonly requiredAcks?: number;
   /** Undefined for imports, and while a transaction only asks whether it can begin. */
   readonly batch?: RecordBatch;
-  /** Whether the client may send a batch to a new leader ahead of an earlier batch that went to the former leader. */
-  readonly mayOvertake?: boolean | undefined;
+  /** The fits of a batch for which this client is asked to send a missing predecessor first. */
+  readonly suspectFits?: readonly SequenceFit[] | undefined;
 }
 
 /** The parts of a partition that decide about a write. */
@@ -191,7 +190,7 @@ export class Admission {
     const { name, topicId, index, tookOverMs } = partition;
     this.#refused.rename({ from: nameById(topicId, index), to: name }, batch);
     const isSuspect =
-      (fit === 'gap' || write.mayOvertake === true) &&
+      write.suspectFits?.includes(fit) === true &&
       !this.#refused.has(name, batch) &&
       (this.#clock.monotonicMs() - Math.max(tookOverMs, this.#refused.forgottenMs) < STALE_CLIENT_MS ||
         (fit === 'unknown' && log.producerGate.knowsAllProducers && this.#cluster.brokerCount > 1));

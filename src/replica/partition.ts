@@ -358,10 +358,10 @@ export class Partition {
   produce(batch: RecordBatch, options: ProduceOptions): Appended | Failure | Promise<Appended | Failure> {
     const { admission, batchThread, pauses } = this.#environment;
     this.#produces ??= new ProduceQueue({
-      append: (each, { requiredAcks, mayOvertake, budget, isChecked, schemas, transaction }) =>
+      append: (each, { requiredAcks, suspectFits, budget, isChecked, schemas, transaction }) =>
         this.append(each, {
           requiredAcks,
-          mayOvertake,
+          suspectFits,
           budget,
           isChecked,
           schemas,
@@ -388,7 +388,7 @@ export class Partition {
       budget,
       isChecked,
       markerProtocol,
-      mayOvertake,
+      suspectFits,
       origin,
       schemas,
       transaction,
@@ -396,7 +396,7 @@ export class Partition {
   ): Appended | Failure {
     const { admission } = this.#environment;
     skipLostEnd(this, 'written');
-    const log = admission.admit(this, { origin, requiredAcks, mayOvertake, batch, transaction });
+    const log = admission.admit(this, { origin, requiredAcks, suspectFits, batch, transaction });
     if (failed(log)) return log;
     const appended = log.appendAsLeader(batch.buffer, {
       leaderEpoch: this.leaderEpoch,

@@ -1,5 +1,6 @@
 import type { Appended } from '../log/log_types.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
+import type { SequenceFit } from '../log/producers/producer_checks.ts';
 import type { TransactionAppend, TransactionGuard } from '../log/producers/transaction_guards.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
@@ -24,8 +25,8 @@ export interface ProduceOptions extends TransactionAppend {
   readonly log?: Pick<PartitionLog, 'awaitFileBudget'> | undefined;
   /** How much may be validated on the event loop. {@link LargeBatchFailure} is returned for larger batches. */
   readonly budget?: ValidationBudget | undefined;
-  /** Whether the client may send a batch to a new leader ahead of an earlier batch that went to the former leader. */
-  readonly mayOvertake?: boolean | undefined;
+  /** The fits of a batch for which this client is asked to send a missing predecessor first. */
+  readonly suspectFits?: readonly SequenceFit[] | undefined;
   readonly isChecked?: boolean | undefined;
   readonly gate?: SchemaGate | undefined;
   readonly schemas?: SchemaRules | undefined;
@@ -78,11 +79,11 @@ export class ProduceQueue {
   #verify(batch: RecordBatch, options: ProduceOptions): Appended | Failure | Promise<Appended | Failure> {
     const verified = options.verify?.();
     if (verified === undefined) return this.#appendWithSchemas(batch, options);
-    const { requiredAcks, mayOvertake, budget, gate, log } = options;
+    const { requiredAcks, suspectFits, budget, gate, log } = options;
     const proceed = (transaction: Verified) =>
       failed(transaction)
         ? transaction
-        : this.#appendWithSchemas(batch, { requiredAcks, mayOvertake, budget, gate, log, transaction });
+        : this.#appendWithSchemas(batch, { requiredAcks, suspectFits, budget, gate, log, transaction });
     return verified instanceof Promise ? verified.then(proceed) : proceed(verified);
   }
 
@@ -90,7 +91,7 @@ export class ProduceQueue {
     batch: RecordBatch,
     options: ProduceOptions,
   ): Appended | Failure | Promise<Appended | Failure> {
-    const { requiredAcks, mayOvertake, budget, gate, log, transaction } = options;
+    const { requiredAcks, suspectFits, budget, gate, log, transaction } = options;
     if (gate === undefined) return this.#appendInTurn(batch, options);
     const attempt = (
       schemas: SchemaRules,
@@ -105,7 +106,7 @@ export class ProduceQueue {
       };
       const result = this.#appendInTurn(batch, {
         requiredAcks,
-        mayOvertake,
+        suspectFits,
         budget,
         log,
         transaction,

@@ -38,7 +38,7 @@ async function create(world: ClusterWorld): Promise<number> {
 }
 
 /** Sends a batch of producer 7. @returns the name of the error */
-async function send(world: ClusterWorld, id: number, sequence: number): Promise<string> {
+async function send(world: ClusterWorld, id: number, sequence: number, maxVersion = 12): Promise<string> {
   const timestamp = BigInt(world.machine(id).clock.nowMs());
   const partitionData = [{ index: 0, records: [batchOf('v', { ...from(7n, sequence), timestamp })] }];
   const topicData = [{ name: TOPIC, partitionData }];
@@ -46,7 +46,7 @@ async function send(world: ClusterWorld, id: number, sequence: number): Promise<
     id,
     Produce,
     { transactionalId: null, acks: -1, timeoutMs: 20_000, topicData },
-    { maxVersion: 12 },
+    { maxVersion },
   );
   return ERROR_NAMES.get(responses[0]!.partitionResponses[0]!.errorCode as ErrorCode)!;
 }
@@ -97,6 +97,20 @@ for (const [software, answer] of [
     await world.ask(leader, ApiVersions, { clientSoftwareName: software, clientSoftwareVersion: '1' });
     assert.equal(await send(world, (leader % 3) + 1, 0), 'NOT_LEADER_OR_FOLLOWER');
     assert.equal(await send(world, leader, 1), answer);
+  });
+
+for (const [client, version, answer] of [
+  ['@platformatic/kafka', 11, AGAIN],
+  ['kafkajs', 7, 'OUT_OF_ORDER_SEQUENCE_NUMBER'],
+] as const)
+  test(`${client}, which announces no name, gets ${answer} for a gap at a new leader`, async () => {
+    const world = await start();
+    const old = await create(world);
+    assert.equal(await send(world, old, 0), 'NONE');
+    await world.time.run(world.machine(old).stop());
+    const leader = await leaderOf(world);
+    await world.ask(leader, ApiVersions, { clientSoftwareName: 'unknown', clientSoftwareVersion: '1' });
+    assert.equal(await send(world, leader, 2, version), answer);
   });
 
 test('a producer whose state has expired continues at once, and at a new leader with its retry', async () => {

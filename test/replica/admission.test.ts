@@ -32,7 +32,7 @@ const IDLE_MS = 10_000;
 class Leader extends PartitionWorld {
   partition!: Partition;
   producerLimit = 100;
-  mayOvertake = false;
+  suspectFits: ProduceOptions['suspectFits'] = [];
   #state = stateOf({ replicas: [NODE, OTHER], isr: [NODE, OTHER] });
 
   static async start(): Promise<Leader> {
@@ -65,7 +65,7 @@ class Leader extends PartitionWorld {
   answer(batch: RecordBatch, options: Partial<ProduceOptions> = {}): string {
     const result = this.partition.produce(batch, {
       requiredAcks: -1,
-      mayOvertake: this.mayOvertake,
+      suspectFits: this.suspectFits,
       ...options,
     });
     if (result instanceof Refusal) return result.reason;
@@ -272,7 +272,7 @@ test('a broker remembers the latest refusals, and no more than its limit', async
 
 test('for a client that overtakes: a log that has forgotten no producer asks once for the batches before an unknown one', async () => {
   const world = await Leader.start();
-  world.mayOvertake = true;
+  world.suspectFits = ['gap', 'unknown'];
   assert.deepEqual(world.send(5, 6, 5, 6), [MISSING, BEHIND, 'ok', 'ok']);
   world.cluster.brokerCount = 1;
   assert.equal(world.answer(producerBatch(from(8n, 5))), 'ok', 'no other broker can have refused them');
@@ -280,7 +280,7 @@ test('for a client that overtakes: a log that has forgotten no producer asks onc
 
 test('for a client that overtakes: a forgotten producer continues at once, except at a new leader', async () => {
   const world = await Leader.start();
-  world.mayOvertake = true;
+  world.suspectFits = ['gap', 'unknown'];
   const continues = (sequence: number, ...answers: string[]) => {
     assert.deepEqual(world.send(...answers.map(() => sequence)), answers);
     assert.equal(world.log.expireProducers(), 1);
@@ -299,10 +299,10 @@ test('for a client that overtakes: a forgotten producer continues at once, excep
   continues(5, 'ok');
 });
 
-for (const mayOvertake of [true, false])
-  test(`a new leader asks once for the batch in a gap, with mayOvertake=${mayOvertake}`, async () => {
+for (const suspectFits of [['gap', 'unknown'], ['gap']] as const)
+  test(`a new leader asks once for the batch in a gap, with the suspect fits ${suspectFits}`, async () => {
     const world = await Leader.start();
-    world.mayOvertake = mayOvertake;
+    world.suspectFits = suspectFits;
     assert.deepEqual(world.send(0), ['ok']);
     world.elect(OTHER);
     world.elect(NODE);
@@ -311,7 +311,7 @@ for (const mayOvertake of [true, false])
 
 test('for a client that overtakes: a batch that was given up costs one retry at a new leader too', async () => {
   const world = await Leader.start();
-  world.mayOvertake = true;
+  world.suspectFits = ['gap', 'unknown'];
   assert.deepEqual(world.send(0), ['ok']);
   world.elect(OTHER);
   world.elect(NODE);
@@ -321,7 +321,7 @@ test('for a client that overtakes: a batch that was given up costs one retry at 
 
 test('for a client that overtakes: no batch overtakes a refused batch that the broker had no room to remember', async () => {
   const world = await Leader.start();
-  world.mayOvertake = true;
+  world.suspectFits = ['gap', 'unknown'];
   world.forget();
   world.refuse(0);
   const refusal = new Refusal('not_leader', 'elsewhere');

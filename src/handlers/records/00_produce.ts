@@ -15,7 +15,7 @@ import type { Partition } from '../../replica/partition.ts';
 import { NoResponse } from '../api_handler.ts';
 import { type Access, accessOf } from '../authorization/access.ts';
 import type { Services } from '../broker_services.ts';
-import { traitsOf } from '../client_software.ts';
+import { traitsOfProducer } from '../client_software.ts';
 import { findPartition, topicNameOf } from '../find_partition.ts';
 import type { RequestContext } from '../request_context.ts';
 import { admitTransaction } from '../transactions/transaction_admission.ts';
@@ -214,10 +214,10 @@ function appendTo(
       ? () => verifyTransaction(partition, batch, transactionalId, { context, services })
       : undefined;
   const gate = services.topicSchemas.gateOf(topic, partition.config);
-  const { mayOvertake } = traitsOf(context);
+  const { suspectFits } = traitsOfProducer(context);
   const appended = partition.produce(batch, {
     requiredAcks: acks,
-    mayOvertake,
+    suspectFits,
     budget,
     gate,
     verify,
