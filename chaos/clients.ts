@@ -73,6 +73,8 @@ export class ChaosClients {
     this.#log = createWriteStream(join(folder, 'clients.log'));
     this.#child = start(command, ['pipe', 'pipe', 'pipe']);
     this.#child.stderr!.pipe(this.#log);
+    // A program that the clients leave behind would hold their pipes open.
+    this.#child.once('exit', () => signalGroup(this.#child, 'SIGKILL'));
     this.#ended = once(this.#child, 'close');
     createInterface({ input: this.#child.stdout! }).on('line', line => this.#take(line));
   }

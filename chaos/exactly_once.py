@@ -21,6 +21,7 @@ import time
 
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
+from supervision import supervise
 
 BETWEEN_RECORDS_S = 0.03
 # A copier that has copied nothing for so long, with input waiting, is started again.
@@ -42,6 +43,7 @@ COMMON = {
 
 output = threading.Lock()
 stopping = threading.Event()
+deadlocks = [0]
 
 
 def say(line):
@@ -50,35 +52,52 @@ def say(line):
         sys.stdout.flush()
 
 
+def count_deadlock():
+    deadlocks[0] += 1
+
+
 class Reader:
     """Reads a topic from the beginning and holds that the values of each partition count from 0."""
 
     def __init__(self, topic):
         self.topic = topic
         self.next = [0] * PARTITIONS
+        self.positions = [0] * PARTITIONS
         self.wrong = None
-        self.consumer = Consumer({**COMMON, "group.id": f"{topic}-reader", "isolation.level": "read_committed"})
-        self.consumer.assign([TopicPartition(topic, partition, 0) for partition in range(PARTITIONS)])
 
-    def read(self):
-        for message in self.consumer.consume(500, 0.2):
-            if message.error() is not None:
-                continue
-            partition, value = message.partition(), int(message.value())
-            if value != self.next[partition] and self.wrong is None:
-                self.wrong = (
-                    f"{self.topic}-{partition} has {value} at offset {message.offset()}, not {self.next[partition]}"
-                )
-                say({"problem": self.wrong})
-            self.next[partition] = value + 1
+    def read(self, until):
+        """Reads until `until()` is true. A consumer that replaces a deadlocked consumer continues at its positions."""
+        supervise(self.topic, lambda life: self.read_in(life, until), count_deadlock)
 
-    def read_to(self, ends):
-        deadline = time.monotonic() + FINISH_TIMEOUT_S
-        while self.next != ends and time.monotonic() < deadline:
-            self.read()
-        self.consumer.close()
-        if self.next != ends and self.wrong is None:
-            self.wrong = f"{self.topic} has {self.next} records after {FINISH_TIMEOUT_S} s, not {ends}"
+    def read_in(self, life, until):
+        settings = {"group.id": f"{self.topic}-reader", "isolation.level": "read_committed"}
+        consumer = Consumer({**COMMON, **life.settings, **settings})
+        consumer.assign([TopicPartition(self.topic, partition, at) for partition, at in enumerate(self.positions)])
+        while not until():
+            messages = consumer.consume(500, 0.2)
+            if life.is_over:
+                break
+            for message in messages:
+                if message.error() is None:
+                    self.take(message)
+        life.is_done = not life.is_over
+        consumer.close()
+
+    def take(self, message):
+        partition, value = message.partition(), int(message.value())
+        if value != self.next[partition]:
+            self.fail(f"{self.topic}-{partition} has {value} at offset {message.offset()}, not {self.next[partition]}")
+        self.next[partition] = value + 1
+        self.positions[partition] = message.offset() + 1
+
+    def expect(self, ends):
+        if self.next != ends:
+            self.fail(f"a reader of {self.topic} has {self.next} records after {FINISH_TIMEOUT_S} s, not {ends}")
+
+    def fail(self, text):
+        if self.wrong is None:
+            self.wrong = text
+            say({"problem": text})
 
 
 class Copy:
@@ -92,6 +111,8 @@ class Copy:
         self.started = 0
         self.last = None
         self.process = None
+        # When the reader gives up. It is set once the input is complete.
+        self.deadline = None
 
     def start(self):
         self.started += 1
@@ -102,24 +123,40 @@ class Copy:
     def follow(self):
         """Reads what comes out, and starts the copier again when it has ended or hangs."""
         self.start()
-        while not stopping.is_set() or self.reader.next != ends.get(self.name):
+        reading = threading.Thread(target=self.reader.read, args=[self.is_finished], daemon=True)
+        reading.start()
+        while reading.is_alive():
             before = sum(self.reader.next)
-            self.reader.read()
+            reading.join(0.2)
             now = time.monotonic()
             if sum(self.reader.next) != before or sum(self.sent) == before:
                 self.last = now
             if self.process.poll() is None and now - self.last < GIVEN_UP_S:
                 continue
-            self.process.kill()
-            self.process.wait()
+            self.end()
             print(f"{self.name} is started again", file=sys.stderr, flush=True)
             self.start()
-        self.process.terminate()
+        self.end()
+        self.reader.expect(self.sent)
+
+    def is_finished(self):
+        return self.deadline is not None and (self.reader.next == self.sent or time.monotonic() > self.deadline)
+
+    def end(self):
+        self.process.kill()
+        self.process.wait()
+
+    def read_back(self):
+        """Reads the whole copy again, and reports on it."""
+        again = Reader(f"{self.name}-output")
+        deadline = time.monotonic() + FINISH_TIMEOUT_S
+        again.read(lambda: again.next == self.sent or time.monotonic() > deadline)
+        again.expect(self.sent)
+        wrong = self.reader.wrong or again.wrong
+        say({"checked": {"name": self.name, "copied": sum(again.next), "started": self.started, "wrong": wrong}})
 
 
 copies = [Copy(name, program) for name, program in options["copiers"].items()]
-# How many records each partition of an input has, once it is known.
-ends = {}
 delivered = [0]
 
 
@@ -170,6 +207,7 @@ def counts():
         "processed": copied,
         "commits": 0,
         "replaced": sum(copy.started - 1 for copy in copies),
+        "deadlocked": deadlocks[0],
     }
 
 
@@ -186,16 +224,11 @@ def main():
     stopping.set()
     feeder.join()
     for copy in copies:
-        ends[copy.name] = copy.sent
-    deadline = time.monotonic() + FINISH_TIMEOUT_S
+        copy.deadline = time.monotonic() + FINISH_TIMEOUT_S
     for thread in followers:
-        thread.join(max(1, deadline - time.monotonic()))
+        thread.join()
     for copy in copies:
-        copy.process.kill()
-        again = Reader(f"{copy.name}-output")
-        again.read_to(copy.sent)
-        wrong = copy.reader.wrong or again.wrong
-        say({"checked": {"name": copy.name, "copied": sum(again.next), "started": copy.started, "wrong": wrong}})
+        copy.read_back()
     say({"count": counts()})
 
 
