@@ -53,10 +53,11 @@ function createSender({ brokers, socketFactory, ...client }: KafkaConfig, config
       connected ??= connect(producer);
       await connected;
       const [stored] = await producer.send({ topic, messages: [message] });
-      // kafkajs drops a record for an unknown partition without an error.
+      // kafkajs drops a record without an error if its partition is unknown, or if it has confused two brokers.
       if (stored === undefined) {
+        const partition = message.partition ?? 'that was chosen';
         throw new Error(
-          `Cannot send to ${topic}: it lacks the partition ${message.partition ?? 'that was chosen'}`,
+          `Cannot send to ${topic}: it lacks the partition ${partition}, or kafkajs has confused two brokers. Check that the partition exists`,
         );
       }
       return stored;
