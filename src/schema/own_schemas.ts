@@ -10,14 +10,16 @@ import { inOtherContext, type SchemaLookup } from './schema_lookup.ts';
 import { SchemaProblem } from './schema_problem.ts';
 import { type SchemaSource, schemaSource } from './schema_task.ts';
 
+type ReadableRegistry = Pick<Registry, 'known' | 'read'>;
+
 /** The schemas in the default context of the cluster's own registry, for a part of a node. */
 export class OwnSchemas implements SchemaLookup {
-  readonly #registry: () => Registry;
+  readonly #registry: () => ReadableRegistry;
   readonly #mayRead: (subject: string) => boolean;
   readonly #sources = new Map<Version, SchemaSource>();
 
   /** @param mayRead the other subjects don't seem to exist */
-  constructor(registry: () => Registry, mayRead: (subject: string) => boolean = () => true) {
+  constructor(registry: () => ReadableRegistry, mayRead: (subject: string) => boolean = () => true) {
     this.#registry = registry;
     this.#mayRead = mayRead;
   }

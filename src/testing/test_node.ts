@@ -10,6 +10,7 @@ import type { Disk, Logger } from '../model/ports.ts';
 import { wait } from '../model/wait.ts';
 import { LastingNode } from '../node/lasting_node.ts';
 import type { OdradekNode } from '../node/odradek_node.ts';
+import type { Registry } from '../registry/registry.ts';
 import type { SchemaJudge } from '../registry/schema_judge.ts';
 import type { HttpAddress } from '../settings/address.ts';
 import { type Configuration, loadConfiguration } from '../settings/configuration.ts';
@@ -147,6 +148,16 @@ export class TestNode {
     return (
       (await Promise.race([process.node.current.broker.endSession(group, member), killed(process)])) === true
     );
+  }
+
+  /** Uses the node's schema registry. @returns undefined if this node does not answer, or is killed meanwhile */
+  async useRegistry<Answer>(
+    use: (registry: Registry) => Promise<Answer>,
+  ): Promise<{ answer: Answer } | undefined> {
+    const process = this.#process;
+    if (!isServing(process)) return undefined;
+    const answered = use(process.node.current.broker.parts.registry).then(answer => ({ answer }));
+    return await Promise.race([answered, killed(process).then(() => undefined)]);
   }
 
   /** Starts the node. Resolves when it serves clients. @throws if it cannot start */

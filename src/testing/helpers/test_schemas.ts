@@ -17,17 +17,28 @@ const PARTS = ['key', 'value'] as const;
 export class TestSchemas {
   readonly #nodes: readonly TestNode[];
   readonly #process: SchemaProcess;
-  readonly #schemas = new OwnSchemas(() => this.#registry);
+  readonly #schemas = new OwnSchemas(() => ({
+    known: this.#node.broker?.parts.registry.known,
+    read: answer => this.#use(registry => registry.read(answer)),
+  }));
 
   constructor(nodes: readonly TestNode[], process: SchemaProcess) {
     this.#nodes = nodes;
     this.#process = process;
   }
 
-  get #registry(): Registry {
-    const broker = this.#nodes.find(node => node.isAnswering)?.broker;
-    if (broker === undefined) throw new Error('The schema registry needs a running broker');
-    return broker.parts.registry;
+  get #node(): TestNode {
+    const node = this.#nodes.find(({ isAnswering }) => isAnswering);
+    if (node === undefined) throw new Error('The schema registry needs a running broker');
+    return node;
+  }
+
+  /** Repeats the call at another node if its node is killed, so the call must be idempotent. */
+  async #use<Answer>(use: (registry: Registry) => Promise<Answer>): Promise<Answer> {
+    for (;;) {
+      const used = await this.#node.useRegistry(use);
+      if (used !== undefined) return used.answer;
+    }
   }
 
   async register(subject: string, schema: string | object, options: api.SchemaOptions): Promise<number> {
@@ -35,12 +46,13 @@ export class TestSchemas {
     const { references = [], type = 'avro' } = options;
     if (!['avro', 'protobuf', 'json'].includes(type))
       throw new TypeError(`type is "${type}": use avro, protobuf or json`);
-    const { id } = await this.#registry.register({
+    const request = {
       subject: qualified(subject),
       schema: typeof schema === 'string' ? schema : JSON.stringify(schema),
       schemaType: type.toUpperCase() as SchemaType,
       references: references.map(({ version = -1, ...names }) => ({ ...names, version })),
-    });
+    };
+    const { id } = await this.#use(registry => registry.register(request));
     return id;
   }
 
