@@ -11,6 +11,11 @@ import { ORDER } from '../schemas.js';
 import { runService } from '../service.js';
 
 const MAX_FAULTS = 200;
+/**
+ * The faults end once a step has taken this long. Each new coordinator starts the session of a dead member again, so
+ * frequent kills can keep a group from finishing its rebalance.
+ */
+const STALLED_MS = 10_000;
 
 export const FIRST_ORDER = { ...ORDER, fields: ORDER.fields.filter(({ name }) => name !== 'currency') };
 
@@ -113,7 +118,8 @@ export async function underChaos(chaos, kinds, step) {
   for (let wasDone = false; !wasDone; await sleep(20)) {
     assert.ok(chaos.faults.length < MAX_FAULTS, `The chaos has not caused each of ${kinds}`);
     wasDone = isDone();
-    await step(steps++);
+    const stalled = setTimeout(() => isDone() && chaos.stop(), STALLED_MS);
+    await step(steps++).finally(() => clearTimeout(stalled));
   }
   await chaos.stop();
   return steps;
