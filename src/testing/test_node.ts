@@ -10,7 +10,6 @@ import type { Disk, Logger } from '../model/ports.ts';
 import { wait } from '../model/wait.ts';
 import { LastingNode } from '../node/lasting_node.ts';
 import type { OdradekNode } from '../node/odradek_node.ts';
-import type { Registry } from '../registry/registry.ts';
 import type { SchemaJudge } from '../registry/schema_judge.ts';
 import type { HttpAddress } from '../settings/address.ts';
 import { type Configuration, loadConfiguration } from '../settings/configuration.ts';
@@ -150,14 +149,16 @@ export class TestNode {
     );
   }
 
-  /** Uses the node's schema registry. @returns undefined if this node does not answer, or is killed meanwhile */
-  async useRegistry<Answer>(
-    use: (registry: Registry) => Promise<Answer>,
-  ): Promise<{ answer: Answer } | undefined> {
-    const process = this.#process;
-    if (!isServing(process)) return undefined;
-    const answered = use(process.node.current.broker.parts.registry).then(answer => ({ answer }));
-    return await Promise.race([answered, killed(process).then(() => undefined)]);
+  /** Waits for work inside this running node, which never settles after a kill. @returns undefined after a kill */
+  unlessKilled<Answer>(work: Promise<Answer>): Promise<{ readonly answer: Answer } | undefined> {
+    const { onKill } = this.#process!;
+    return new Promise((resolve, reject) => {
+      const giveUp = () => resolve(undefined);
+      onKill.push(giveUp);
+      work
+        .then(answer => resolve({ answer }), reject)
+        .finally(() => onKill.splice(onKill.indexOf(giveUp), 1));
+    });
   }
 
   /** Starts the node. Resolves when it serves clients. @throws if it cannot start */

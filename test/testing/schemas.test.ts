@@ -1,6 +1,7 @@
 /* The helpers that use the schema registry. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { startCluster } from '../../src/testing/index.ts';
 
 test('a call that uses the registry continues at another broker if its broker is killed', async t => {
@@ -22,4 +23,25 @@ test('a call that uses the registry continues at another broker if its broker is
     records.map(({ valueData }) => valueData),
     [{ cents: 7 }],
   );
+});
+
+test('a request to the registry is answered although its broker is killed', async t => {
+  const cluster = await startCluster({ brokers: 3, schemaRegistry: true });
+  t.after(() => cluster.stop());
+  await cluster.registerSchema('first', '"int"');
+  // The registration can't be committed, so it waits at broker 1.
+  for (const id of [2, 3]) cluster.broker(id).pause();
+  const response = fetch(`${cluster.schemaRegistryUrl}/subjects/second/versions`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ schema: '"long"' }),
+    signal: AbortSignal.timeout(30_000),
+  });
+  await sleep(300);
+  for (const id of [1, 2, 3])
+    void cluster
+      .broker(id)
+      .kill()
+      .catch(() => {});
+  assert.equal((await response).status, 503);
 });

@@ -118,8 +118,8 @@ export async function underChaos(chaos, kinds, step) {
   for (let wasDone = false; !wasDone; await sleep(20)) {
     assert.ok(chaos.faults.length < MAX_FAULTS, `The chaos has not caused each of ${kinds}`);
     wasDone = isDone();
-    const stalled = setTimeout(() => isDone() && chaos.stop(), STALLED_MS);
-    await step(steps++).finally(() => clearTimeout(stalled));
+    const stalled = setInterval(() => isDone() && chaos.stop(), STALLED_MS);
+    await step(steps++).finally(() => clearInterval(stalled));
   }
   await chaos.stop();
   return steps;

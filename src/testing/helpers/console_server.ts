@@ -3,6 +3,8 @@ import type { AddressInfo } from 'node:net';
 import type { HttpAddress } from '../../settings/address.ts';
 import type { TestNode } from '../test_node.ts';
 
+const unavailable = (text: string) => new Response(text, { status: 503 });
+
 /** The console or the schema registry of a cluster on loopback. Any running node answers, so the address outlives kills and restores. */
 export class ConsoleServer {
   url: string | undefined;
@@ -15,10 +17,13 @@ export class ConsoleServer {
     const server = createServer(
       getRequestListener(
         async (request, bindings) => {
-          const app = await (nodes.find(node => node.isAnswering) ?? nodes.find(node => node.isRunning))?.[
-            routes
-          ]();
-          return app?.fetch(request, bindings) ?? new Response('No broker is running', { status: 503 });
+          const node = nodes.find(each => each.isAnswering) ?? nodes.find(each => each.isRunning);
+          if (node === undefined) return unavailable('No broker is running');
+          const respond = async () => (await node[routes]())!.fetch(request, bindings);
+          const responded = await node.unlessKilled(respond());
+          return (
+            responded?.answer ?? unavailable(`Broker ${node.id} ended during the request: send it again`)
+          );
         },
         { overrideGlobalObjects: false },
       ),

@@ -36,7 +36,8 @@ export class TestSchemas {
   /** Repeats the call at another node if its node is killed, so the call must be idempotent. */
   async #use<Answer>(use: (registry: Registry) => Promise<Answer>): Promise<Answer> {
     for (;;) {
-      const used = await this.#node.useRegistry(use);
+      const node = this.#node;
+      const used = await node.unlessKilled(use(node.broker!.parts.registry));
       if (used !== undefined) return used.answer;
     }
   }
