@@ -121,7 +121,7 @@ export class TestNode {
     if (!isServing(process)) return;
     const { broker } = process.node.current;
     if (isThorough) broker.parts.directories.revisitLogs();
-    await Promise.race([broker.runDatedTasks(), killed(process)]);
+    await untilKilled(process, broker.runDatedTasks());
   }
 
   /** Lets each producer without an open transaction continue with any sequence number. */
@@ -137,28 +137,22 @@ export class TestNode {
     const process = this.#process;
     if (!isServing(process)) return;
     const { controller } = process.node.current.broker.parts;
-    await Promise.race([controller?.raiseLeaderEpochs(seen), killed(process)]);
+    await untilKilled(process, controller?.raiseLeaderEpochs(seen));
   }
 
   /** Ends the session of a group member. @returns false if this node does not coordinate it, or is killed meanwhile */
   async endSession(group: string, member: string): Promise<boolean> {
     const process = this.#process;
     if (!isServing(process)) return false;
-    return (
-      (await Promise.race([process.node.current.broker.endSession(group, member), killed(process)])) === true
-    );
+    return (await untilKilled(process, process.node.current.broker.endSession(group, member))) === true;
   }
 
   /** Waits for work inside this running node, which never settles after a kill. @returns undefined after a kill */
   unlessKilled<Answer>(work: Promise<Answer>): Promise<{ readonly answer: Answer } | undefined> {
-    const { onKill } = this.#process!;
-    return new Promise((resolve, reject) => {
-      const giveUp = () => resolve(undefined);
-      onKill.push(giveUp);
-      work
-        .then(answer => resolve({ answer }), reject)
-        .finally(() => onKill.splice(onKill.indexOf(giveUp), 1));
-    });
+    return untilKilled(
+      this.#process!,
+      work.then(answer => ({ answer })),
+    );
   }
 
   /** Starts the node. Resolves when it serves clients. @throws if it cannot start */
@@ -207,7 +201,11 @@ export class TestNode {
     });
     const process: NodeProcess = { clock, mount, network, node, onKill };
     this.#process = process;
-    const failure = await Promise.race([node.start(), killed(process).then(() => ({ message: cause }))]);
+    const ended = await untilKilled(
+      process,
+      node.start().then(failure => ({ failure })),
+    );
+    const failure = ended === undefined ? { message: cause } : ended.failure;
     if (failure !== undefined) {
       if (this.#process === process) this.kill();
       throw new Error(`Broker ${this.id} cannot start: ${failure.message}`);
@@ -235,7 +233,7 @@ export class TestNode {
     if (process === undefined) return;
     if (process.isStarted) this.#beforeEnd();
     process.clock.resume();
-    await Promise.race([process.node.stop(), killed(process)]);
+    await untilKilled(process, process.node.stop());
     if (this.#process === process) this.kill();
   }
 
@@ -257,7 +255,19 @@ function isServing(process: NodeProcess | undefined): process is NodeProcess {
   return process?.node.isServing === true && process.clock.state === 'running';
 }
 
-const killed = ({ onKill }: NodeProcess) => new Promise<void>(resolve => onKill.push(resolve));
+/** Settles as the work does, or resolves with undefined when the process is killed. */
+function untilKilled<Result>(
+  { onKill }: NodeProcess,
+  work: Promise<Result> | undefined,
+): Promise<Result | undefined> {
+  return new Promise((resolve, reject) => {
+    const giveUp = () => resolve(undefined);
+    onKill.push(giveUp);
+    Promise.resolve(work)
+      .then(resolve, reject)
+      .finally(() => onKill.splice(onKill.indexOf(giveUp), 1));
+  });
+}
 
 function configurationOf(settings: readonly string[]): Configuration {
   const configuration = loadConfiguration({
