@@ -118,8 +118,12 @@ export async function underChaos(chaos, kinds, step) {
   for (let wasDone = false; !wasDone; await sleep(20)) {
     assert.ok(chaos.faults.length < MAX_FAULTS, `The chaos has not caused each of ${kinds}`);
     wasDone = isDone();
-    const stalled = setInterval(() => isDone() && chaos.stop(), STALLED_MS);
-    await step(steps++).finally(() => clearInterval(stalled));
+    const stalled = setInterval(() => isDone() && chaos.stop().catch(() => {}), STALLED_MS).unref();
+    try {
+      await step(steps++);
+    } finally {
+      clearInterval(stalled);
+    }
   }
   await chaos.stop();
   return steps;
