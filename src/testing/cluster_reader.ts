@@ -28,7 +28,8 @@ import { newTopic } from './helpers/options.ts';
 import type { UnsettledWrites } from './helpers/unsettled_writes.ts';
 
 const POLL_MS = 1_000;
-const PATIENCE_MS = 20_000;
+/** The time for which a call waits for brokers that are down. */
+export const PATIENCE_MS = 20_000;
 /** Time for followers to copy a write with acks=1. It may also be lost with its leader. */
 const REPLICATION_MS = 2_000;
 /** A poll that only passes markers returns at its timeout. */

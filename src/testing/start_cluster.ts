@@ -156,7 +156,7 @@ function build(
   const handle = new TestCluster({
     web,
     registryServer,
-    schemas: new TestSchemas(nodes, judge),
+    schemas: new TestSchemas(nodes.slice(0, brokerCount), judge, lifetime),
     brokers,
     nodes,
     time,

@@ -56,6 +56,7 @@ interface NodeProcess {
   readonly network: LiveNetwork;
   readonly node: LastingNode;
   isStarted?: true;
+  isStopping?: true;
   /** Callbacks for a kill, after which a pending start or stop of the node never settles. */
   readonly onKill: (() => void)[];
 }
@@ -106,9 +107,9 @@ export class TestNode {
     return this.#process?.node.current.registryApp();
   }
 
-  /** Whether it serves clients, and is not paused. */
+  /** Whether it serves clients, and is neither paused nor shutting down. */
   get isAnswering(): boolean {
-    return isServing(this.#process);
+    return isServing(this.#process) && this.#process.isStopping !== true;
   }
 
   /**
@@ -232,6 +233,7 @@ export class TestNode {
     const process = this.#process;
     if (process === undefined) return;
     if (process.isStarted) this.#beforeEnd();
+    process.isStopping = true;
     process.clock.resume();
     await untilKilled(process, process.node.stop());
     if (this.#process === process) this.kill();

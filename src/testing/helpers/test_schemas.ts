@@ -8,7 +8,9 @@ import { SchemaProblem } from '../../schema/schema_problem.ts';
 import type { SchemaProcess } from '../../schema/schema_process.ts';
 import { subjectEncoder } from '../../schema/subject_encoder.ts';
 import type * as api from '../api.ts';
+import { PATIENCE_MS } from '../cluster_reader.ts';
 import type { TestNode } from '../test_node.ts';
+import type { Lifetime } from './lifetime.ts';
 import { warnOfUnknownKeys } from './options.ts';
 
 const PARTS = ['key', 'value'] as const;
@@ -17,27 +19,37 @@ const PARTS = ['key', 'value'] as const;
 export class TestSchemas {
   readonly #nodes: readonly TestNode[];
   readonly #process: SchemaProcess;
+  readonly #lifetime: Lifetime;
   readonly #schemas = new OwnSchemas(() => ({
-    known: this.#node.broker?.parts.registry.known,
+    known: this.#node?.broker?.parts.registry.known,
     read: answer => this.#use(registry => registry.read(answer)),
   }));
 
-  constructor(nodes: readonly TestNode[], process: SchemaProcess) {
+  constructor(nodes: readonly TestNode[], process: SchemaProcess, lifetime: Lifetime) {
     this.#nodes = nodes;
     this.#process = process;
+    this.#lifetime = lifetime;
   }
 
-  get #node(): TestNode {
-    const node = this.#nodes.find(({ isAnswering }) => isAnswering);
-    if (node === undefined) throw new Error('The schema registry needs a running broker');
-    return node;
+  get #node(): TestNode | undefined {
+    return this.#nodes.find(({ isAnswering }) => isAnswering);
   }
 
-  /** Repeats the call at another node if its node is killed, so the call must be idempotent. */
+  /** Repeats the call if its node is killed or shuts down, so the call must be idempotent. */
   async #use<Answer>(use: (registry: Registry) => Promise<Answer>): Promise<Answer> {
     for (;;) {
       const node = this.#node;
-      const used = await node.unlessKilled(use(node.broker!.parts.registry));
+      if (node === undefined) {
+        await this.#lifetime.until(
+          () => this.#node,
+          PATIENCE_MS,
+          () => `The schema registry had no running broker for ${PATIENCE_MS} ms: start or resume a broker`,
+        );
+        continue;
+      }
+      const used = await node.unlessKilled(use(node.broker!.parts.registry)).catch(error => {
+        if (node.isAnswering) throw error;
+      });
       if (used !== undefined) return used.answer;
     }
   }
