@@ -12,8 +12,8 @@ const kafka = new Kafka({
   kafkaJS: { brokers: cluster.bootstrap, logLevel: logLevel.NOTHING },
 });
 
-async function startProducer(options = {}) {
-  const producer = kafka.producer({ kafkaJS: options });
+async function startProducer(options = {}, settings = {}) {
+  const producer = kafka.producer({ ...settings, kafkaJS: options });
   await producer.connect();
   return producer;
 }
@@ -98,7 +98,11 @@ test('each order is invoiced exactly once while brokers are restarted', async ()
   const source = await startProducer();
   await source.send({ topic: 'orders', messages: toMessages(numbers) });
   await source.disconnect();
-  const producer = await startProducer({ transactionalId: 'invoices', idempotent: true });
+  // After a restart of the group's coordinator, sendOffsets can hang until a connection closes (librdkafka#5511).
+  const producer = await startProducer(
+    { transactionalId: 'invoices', idempotent: true },
+    { 'connections.max.idle.ms': 3_000 },
+  );
   const consumer = await startConsumer(
     'invoicing',
     'orders',
