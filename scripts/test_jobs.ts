@@ -22,7 +22,7 @@ export interface Job {
 
 const SYSTEM = [
   /'node:(child_process|worker_threads|net|tls|https?|dns)\b/,
-  /src\/(io\/node_|testing\/index)/,
+  /src\/(io\/node_|testing\/(index|start_cluster))/,
   /'playwright-core'|\/http_server\.ts'/,
 ];
 

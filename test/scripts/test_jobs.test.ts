@@ -24,6 +24,7 @@ test('files whose helpers use the system share a job, but not with pure files', 
   const impure = [
     "import net from 'node:net';",
     "import { NodeClock } from '../../src/io/node_clock.ts';",
+    "import { startCluster } from '../../src/testing/start_cluster.ts';",
     "import { chromium } from 'playwright-core';",
   ].map((helper, at) => testFile(`log/b${at}`, helper));
   assert.deepEqual(
