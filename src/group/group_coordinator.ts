@@ -48,8 +48,6 @@ import { undescribed } from './undescribed.ts';
 const DELETED_AT_ONCE = 10_000;
 /** The deletion of a group costs about as much as that of so many offsets. */
 const GROUP_COST = 20;
-/** The longest time for which a member's request waits for its group to be loaded. It is below clients' request timeouts. */
-const LOAD_WAIT_MS = 500;
 
 export interface GroupCoordinatorOptions
   extends Pick<GroupContext, 'deletedTopics' | 'settingsOf' | 'topics'>,
@@ -177,10 +175,10 @@ export class GroupCoordinator {
     return this.#runtime.shards;
   }
 
-  /** Resolves when the group is loaded, or after a moment. Undefined unless it is being loaded. */
-  loading(groupId: string): Promise<void> | undefined {
+  /** Resolves when the group is loaded, or after `maxMs`. Undefined unless it is being loaded. */
+  loading(groupId: string, maxMs: number): Promise<void> | undefined {
     const partition = this.#partitionOf(groupId);
-    return failed(partition) ? undefined : this.#runtime.loading(partition, LOAD_WAIT_MS);
+    return failed(partition) ? undefined : this.#runtime.loading(partition, maxMs);
   }
 
   /** Called when a request of a member has begun. @returns whether this broker coordinates its group */

@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { JoinResponse } from '../../src/group/classic/classic_responses.ts';
+import type { BrokerServices } from '../../src/handlers/broker_services.ts';
 import { ofMember } from '../../src/handlers/groups/of_member.ts';
 import type { RequestContext } from '../../src/handlers/request_context.ts';
+import { JoinGroup } from '../../src/messages/11_join_group.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
+import { GROUPS } from '../../src/node/features/groups.ts';
 import { errorOf, GROUP, GroupWorld, REBALANCE_MS, SESSION_MS } from './group_world.ts';
 
 test('members get their assignment when it is committed', async () => {
@@ -208,6 +212,46 @@ test("a member's request waits for its group to be loaded, but only for a moment
   open();
   await world.settle();
   assert.deepEqual(answers, ['COORDINATOR_LOAD_IN_PROGRESS', 'NONE']);
+});
+
+test('a join waits for a long load, for up to its rebalance timeout or 20 s', async () => {
+  const world = await GroupWorld.start({ groupInitialRebalanceDelayMs: 0 });
+  await world.commit();
+  let open = () => {};
+  world.log.readGate = new Promise(resolve => {
+    open = resolve;
+  });
+  await world.restart();
+  const { handle } = GROUPS.apis.find(({ api }) => api === JoinGroup)!;
+  const services = { groups: world.coordinator, authorizer: { isEnabled: false } } as BrokerServices;
+  const context = { apiVersion: 3, clientId: 'client', client: { connectionId: 'a' } } as RequestContext;
+  const startMs = world.time.nowMs;
+  const answers: string[] = [];
+  const join = async (rebalanceTimeoutMs: number) => {
+    const request = {
+      groupId: GROUP,
+      memberId: '',
+      groupInstanceId: null,
+      protocolType: 'other',
+      protocols: [{ name: 'any', metadata: Buffer.alloc(0) }],
+      sessionTimeoutMs: SESSION_MS,
+      rebalanceTimeoutMs,
+      reason: null,
+    };
+    const response = (await handle(request, context, services)) as JoinResponse;
+    answers.push(`${errorOf(response)} at ${world.time.nowMs - startMs}`);
+  };
+  // Version 0 has only a session timeout.
+  for (const rebalanceTimeoutMs of [3_000, -1, 300_000]) void join(rebalanceTimeoutMs);
+  await world.time.advance(15_000);
+  void join(REBALANCE_MS);
+  await world.time.advance(15_000);
+  open();
+  await world.settle();
+  assert.deepEqual(answers, [
+    ...[3_000, SESSION_MS, 20_000].map(ms => `COORDINATOR_LOAD_IN_PROGRESS at ${ms}`),
+    'NONE at 30000',
+  ]);
 });
 
 test('a member can go back at once on a connection that has outlasted two changes of the coordinator', async () => {

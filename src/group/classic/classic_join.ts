@@ -266,7 +266,7 @@ function presentGeneration(
 }
 
 /** Version 0 has no rebalance timeout and uses the session timeout. */
-function timeoutsOf({ rebalanceTimeoutMs, sessionTimeoutMs }: JoinGroupRequest) {
+export function timeoutsOf({ rebalanceTimeoutMs, sessionTimeoutMs }: JoinGroupRequest) {
   return {
     rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
     sessionTimeoutMs,

@@ -1,3 +1,4 @@
+import { timeoutsOf } from '../../group/classic/classic_join.ts';
 import { type JoinResponse, joinRefused } from '../../group/classic/classic_responses.ts';
 import type { JoinGroup, JoinGroupRequest } from '../../messages/11_join_group.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
@@ -8,6 +9,15 @@ import { groupClient } from './group_client.ts';
 
 /** Before this version, the protocol name can't be null. */
 const FIRST_VERSION_WITHOUT_NAME = 7;
+/** Some clients give up on any request after 30 s, whatever their rebalance timeout is. */
+const MAX_LOAD_WAIT_MS = 20_000;
+
+/**
+ * The time for which a join waits for its group to be loaded. Loads of seconds are common, and a kafkajs consumer can crash
+ * if its join is refused. Clients expect a join to take up to their rebalance timeout.
+ */
+export const joinLoadWaitMs = (request: JoinGroupRequest): number =>
+  Math.min(timeoutsOf(request).rebalanceTimeoutMs, MAX_LOAD_WAIT_MS);
 
 export const refuseJoin: Refuse<typeof JoinGroup> = (_request, { code }, version) =>
   forVersion(joinRefused('', code), version);

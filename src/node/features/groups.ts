@@ -5,7 +5,7 @@ import { endOffsets } from '../../group/share/end_offsets.ts';
 import { serve } from '../../handlers/api_handler.ts';
 import { handleOffsetCommit, refuseOffsetCommit } from '../../handlers/groups/08_offset_commit.ts';
 import { handleOffsetFetch } from '../../handlers/groups/09_offset_fetch.ts';
-import { handleJoinGroup, refuseJoin } from '../../handlers/groups/11_join_group.ts';
+import { handleJoinGroup, joinLoadWaitMs, refuseJoin } from '../../handlers/groups/11_join_group.ts';
 import { handleHeartbeat } from '../../handlers/groups/12_heartbeat.ts';
 import { handleLeaveGroup } from '../../handlers/groups/13_leave_group.ts';
 import { handleSyncGroup } from '../../handlers/groups/14_sync_group.ts';
@@ -77,7 +77,10 @@ export const GROUPS: Feature<'groups' | 'streamsTopics', 'shareStates'> = {
     serve(OffsetFetch, '1-10', handleOffsetFetch, {
       rights: [{ right: 'DESCRIBE Group', each: true }, ...DESCRIBE_TOPICS],
     }),
-    serve(JoinGroup, '0-9', ofMember(handleJoinGroup), { rights: READ_GROUP, refuse: refuseJoin }),
+    serve(JoinGroup, '0-9', ofMember(handleJoinGroup, joinLoadWaitMs), {
+      rights: READ_GROUP,
+      refuse: refuseJoin,
+    }),
     serve(Heartbeat, '0-4', ofMember(handleHeartbeat), { rights: READ_GROUP }),
     serve(LeaveGroup, '0-5', handleLeaveGroup, { rights: READ_GROUP }),
     serve(SyncGroup, '0-5', ofMember(handleSyncGroup), { rights: READ_GROUP }),
