@@ -214,9 +214,9 @@ test("a member's request waits for its group to be loaded, but only for a moment
   assert.deepEqual(answers, ['COORDINATOR_LOAD_IN_PROGRESS', 'NONE']);
 });
 
-test('a join waits for a long load, for up to its rebalance timeout or 20 s', async () => {
-  const world = await GroupWorld.start({ groupInitialRebalanceDelayMs: 0 });
-  await world.commit();
+test("a member's join waits for a load for up to its rebalance timeout or 20 s, but a newcomer's does not", async () => {
+  const world = await GroupWorld.start();
+  const [member] = await world.stable({});
   let open = () => {};
   world.log.readGate = new Promise(resolve => {
     open = resolve;
@@ -227,13 +227,13 @@ test('a join waits for a long load, for up to its rebalance timeout or 20 s', as
   const context = { apiVersion: 3, clientId: 'client', client: { connectionId: 'a' } } as RequestContext;
   const startMs = world.time.nowMs;
   const answers: string[] = [];
-  const join = async (rebalanceTimeoutMs: number) => {
+  const join = async (rebalanceTimeoutMs: number, memberId = member!.memberId) => {
     const request = {
       groupId: GROUP,
-      memberId: '',
+      memberId,
       groupInstanceId: null,
-      protocolType: 'other',
-      protocols: [{ name: 'any', metadata: Buffer.alloc(0) }],
+      protocolType: 'consumer',
+      protocols: [{ name: 'range', metadata: Buffer.alloc(0) }],
       sessionTimeoutMs: SESSION_MS,
       rebalanceTimeoutMs,
       reason: null,
@@ -241,6 +241,7 @@ test('a join waits for a long load, for up to its rebalance timeout or 20 s', as
     const response = (await handle(request, context, services)) as JoinResponse;
     answers.push(`${errorOf(response)} at ${world.time.nowMs - startMs}`);
   };
+  void join(REBALANCE_MS, '');
   // Version 0 has only a session timeout.
   for (const rebalanceTimeoutMs of [3_000, -1, 300_000]) void join(rebalanceTimeoutMs);
   await world.time.advance(15_000);
@@ -249,7 +250,7 @@ test('a join waits for a long load, for up to its rebalance timeout or 20 s', as
   open();
   await world.settle();
   assert.deepEqual(answers, [
-    ...[3_000, SESSION_MS, 20_000].map(ms => `COORDINATOR_LOAD_IN_PROGRESS at ${ms}`),
+    ...[500, 3_000, SESSION_MS, 20_000].map(ms => `COORDINATOR_LOAD_IN_PROGRESS at ${ms}`),
     'NONE at 30000',
   ]);
 });

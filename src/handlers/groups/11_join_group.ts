@@ -6,6 +6,7 @@ import type { Refuse } from '../api_handler.ts';
 import type { Services } from '../broker_services.ts';
 import type { RequestContext } from '../request_context.ts';
 import { groupClient } from './group_client.ts';
+import { LOAD_WAIT_MS } from './of_member.ts';
 
 /** Before this version, the protocol name can't be null. */
 const FIRST_VERSION_WITHOUT_NAME = 7;
@@ -15,9 +16,12 @@ const MAX_LOAD_WAIT_MS = 20_000;
 /**
  * The time for which a join waits for its group to be loaded. Loads of seconds are common, and a kafkajs consumer can crash
  * if its join is refused. Clients expect a join to take up to their rebalance timeout.
+ *
+ * A newcomer does not wait longer than other requests. If it went away meanwhile, its join would still add a member, and
+ * the whole group would wait until that member's session ends.
  */
 export const joinLoadWaitMs = (request: JoinGroupRequest): number =>
-  Math.min(timeoutsOf(request).rebalanceTimeoutMs, MAX_LOAD_WAIT_MS);
+  request.memberId === '' ? LOAD_WAIT_MS : Math.min(timeoutsOf(request).rebalanceTimeoutMs, MAX_LOAD_WAIT_MS);
 
 export const refuseJoin: Refuse<typeof JoinGroup> = (_request, { code }, version) =>
   forVersion(joinRefused('', code), version);

@@ -3,7 +3,7 @@ import type { Services } from '../broker_services.ts';
 import type { RequestContext } from '../request_context.ts';
 
 /** The usual wait for a group that is being loaded. It is below clients' request timeouts. */
-const LOAD_WAIT_MS = 500;
+export const LOAD_WAIT_MS = 500;
 
 /**
  * Wraps the handler of a member's request, so that the coordinator learns which connections the member uses. A request
