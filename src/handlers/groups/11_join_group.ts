@@ -17,8 +17,8 @@ const MAX_LOAD_WAIT_MS = 20_000;
  * The time for which a join waits for its group to be loaded. Loads of seconds are common, and a kafkajs consumer can crash
  * if its join is refused. Clients expect a join to take up to their rebalance timeout.
  *
- * A newcomer does not wait longer than other requests. If it went away meanwhile, its join would still add a member, and
- * the whole group would wait until that member's session ends.
+ * A join runs even if its client has gone meanwhile, and the group then waits until that member's session ends. So a
+ * newcomer, whom the group would not miss otherwise, waits no longer than other requests.
  */
 export const joinLoadWaitMs = (request: JoinGroupRequest): number =>
   request.memberId === '' ? LOAD_WAIT_MS : Math.min(timeoutsOf(request).rebalanceTimeoutMs, MAX_LOAD_WAIT_MS);
