@@ -117,7 +117,7 @@ export function handleProduce(
       const outcome = !failed(name)
         ? appendTo(name, index, records, append)
         : name.code === Errors.UNKNOWN_TOPIC_ID
-          ? refuseAbsent(name, { partition: nameById(topic.topicId, index), records }, append)
+          ? refuseAbsent(name, { partition: nameOfAbsent(topic.topicId, index, services), records }, append)
           : name;
       results.push(outcome instanceof Promise ? outcome.then(settled) : settled(outcome));
     }
@@ -226,6 +226,12 @@ function appendTo(
   return appended instanceof Promise
     ? appended.then(each => outcomeOf(each, partition))
     : outcomeOf(appended, partition);
+}
+
+/** A deleted topic goes by its name, because the producer's next batch may have the id of a new topic with that name. */
+function nameOfAbsent(topicId: string, index: number, { metadata }: Uses): string {
+  const deleted = metadata.image.configs.trash.ofTopic(topicId).at(-1);
+  return deleted === undefined ? nameById(topicId, index) : `${deleted.topic}-${index}`;
 }
 
 /**
